@@ -181,6 +181,7 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 }
 @test "the TypeScript library loads as plain ES modules" { node --experimental-vm-modules es-modules.mjs; }
 @test "the calls of the TypeScript library" { new_tenant && timeout 900 node typescript-calls.mjs; }
+@test "the TypeScript worker's prefetching, suspects and dead letters" { timeout 900 node typescript-worker.mjs; }
 
 @test "the receivers in FastAPI, Django and Hono answer signed calls, and get the jobs of a target" { call_receivers; }
 # bats test_tags=breadth

@@ -3,22 +3,17 @@
 /** @import { Delivery } from "./lease.js" */
 /** @import { Transport } from "./transport.js" */
 import { PermanentFailure, RetryLater } from "./errors.js";
-import { encode } from "./messages.js";
-import { Backoff } from "./transport.js";
+import { describe } from "./failures.js";
+import { Backoff, JsonText } from "./transport.js";
 
 // How long an acknowledgement waits for a pop to carry it, and for others to share its request.
 const LINGER_MS = 50;
 const POP_BODY_BYTES_MAX = 60_000;
-const ERROR_CHARS_MAX = 1000;
-const FRAMES_MAX = 5;
-const CAUSES_MAX = 3;
-// A getter can make a chain of causes endless.
-const CHAIN_MAX = 100;
-const CAUSE_CHARS_MAX = 300;
 const RETRY_MS_MAX = 2 ** 31 - 1;
+const NOT_ASCII = /[\u0080-\uffff]/;
 
 /** @typedef {Delivery["ids"] & { status: string }} Ack */
-/** @typedef {{ consumerGroup?: string, acknowledgments: Ack[] }} AckBody */
+/** @typedef {{ body: JsonText, bytes: number, count: number }} AckRequest */
 /** @typedef {{ success?: boolean, error?: string }} AckResult */
 
 /** @param {Delivery} delivery */
@@ -50,55 +45,22 @@ function failed({ ids }, thrown) {
 /** @param {RetryLater | Postpone} retry */
 const retryMs = ({ seconds }) => Math.min(Math.max(0, Math.ceil(seconds * 1000)), RETRY_MS_MAX);
 
-/** @param {any} thrown */
-function textOf(thrown) {
-  try {
-    return thrown?.constructor === Object ? JSON.stringify(thrown) : String(thrown);
-  } catch {
-    return "a value that has no text";
-  }
-}
-
 /**
- * The deepest causes. If `fetch` has tried several addresses, an `AggregateError` holds them.
- * @param {any} thrown
+ * At least the size of the text in UTF-8.
+ * @param {string} text
  */
-function causesOf(thrown) {
-  const chain = new Set([thrown]);
-  for (const error of chain) {
-    const cause = error?.cause ?? error?.errors?.[0];
-    if (cause != null && chain.size < CHAIN_MAX) chain.add(cause);
-  }
-  return [...chain].slice(1).slice(-CAUSES_MAX);
-}
-
-/**
- * The error, the innermost frames of its stack outside Node and this library, and its causes.
- * @param {any} thrown
- */
-function describe(thrown) {
-  try {
-    const text = textOf(thrown).slice(0, ERROR_CHARS_MAX);
-    const causes = causesOf(thrown).map(
-      (each) => `\nCaused by: ${textOf(each).slice(0, CAUSE_CHARS_MAX)}`,
-    );
-    const frames = (String(thrown?.stack).match(/^ +at .*/gm) ?? [])
-      .filter((frame) => !/[ (]node:|<anonymous>\)|queencell.src/.test(frame))
-      .slice(0, FRAMES_MAX)
-      // The folder of a deployment is left out.
-      .map((frame) => `\n  ${frame.trim().replace(/[^ (]*\/(?=[^/]+\/)/, "")}`);
-    return [text, ...frames, ...causes].join("").replaceAll("\0", "").toWellFormed();
-  } catch {
-    return "the handler threw a value that has no text";
-  }
-}
+const bytesOf = (text) => (NOT_ASCII.test(text) ? 3 : 1) * text.length;
 
 /** Holds acknowledgements for the next pop, and sends them alone if no pop leaves soon. */
 class Acks {
+  /** The pause between pops, which acknowledgements outwait. */
+  pauseMs = 0;
+  /** A long poll is in flight, so the next pop may be far off. */
+  isPollWaiting = false;
   #transport;
-  #group;
+  #bodyStart;
   #leaseSeconds;
-  /** @type {Ack[]} */
+  /** @type {{ json: string, count: number }[]} Each holds acknowledgements that leave together. */
   #waiting = [];
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #linger;
@@ -112,30 +74,32 @@ class Acks {
    */
   constructor(transport, group, leaseSeconds) {
     this.#transport = transport;
-    this.#group = group;
+    const groupField = group ? `"consumerGroup":${JSON.stringify(group)},` : "";
+    this.#bodyStart = `{${groupField}"acknowledgments":[`;
     this.#leaseSeconds = leaseSeconds;
   }
 
-  /**
-   * @param {Ack[]} acks these leave in one request
-   * @param {number} pauseMs the pause between pops, which they outwait
-   */
-  add(acks, pauseMs) {
+  /** @param {Ack[]} acks these leave in one request */
+  add(acks) {
     if (acks.length === 0) return;
-    this.#waiting.push(...acks);
+    this.#waiting.push({ json: JSON.stringify(acks).slice(1, -1), count: acks.length });
     // The lease of a finished job is not renewed.
-    const lingerMs = LINGER_MS + Math.min(2 * pauseMs, (this.#leaseSeconds * 1000) / 4);
-    this.#linger ??= setTimeout(() => this.send(this.#take()), lingerMs);
+    const lingerMs = LINGER_MS + Math.min(2 * this.pauseMs, (this.#leaseSeconds * 1000) / 4);
+    this.#linger ??= setTimeout(() => this.#sendWaiting(), lingerMs);
   }
 
+  /** As many as fit a pop's body. */
   takeForPop() {
-    const fits = this.#waiting.length > 0 && encode(this.#waiting).length <= POP_BODY_BYTES_MAX;
-    return fits ? this.#take() : null;
+    return this.#take(POP_BODY_BYTES_MAX);
+  }
+
+  sendUnlessPaced() {
+    if (this.pauseMs === 0) this.#sendWaiting();
   }
 
   /** Resolves when all acknowledgements are sent, or given up. */
   async flush() {
-    if (this.#waiting.length > 0) this.send(this.#take());
+    this.#sendWaiting();
     await Promise.all(this.#requests.keys());
   }
 
@@ -143,8 +107,8 @@ class Acks {
     for (const request of this.#requests.values()) request.abort();
   }
 
-  /** @param {AckBody} body */
-  send(body, { repeated = false } = {}) {
+  /** @param {AckRequest} acks */
+  send({ body, count }, { repeated = false } = {}) {
     const backoff = new Backoff(this.#transport, this.#leaseSeconds);
     const controller = new AbortController();
     const request = this.#transport
@@ -154,7 +118,6 @@ class Acks {
         if (!repeated && !backoff.inDoubt) this.logRefused(results);
       })
       .catch((error) => {
-        const count = body.acknowledgments.length;
         this.#transport.warn(`could not acknowledge ${count} jobs, which may run again: ${error}`);
       })
       .finally(() => this.#requests.delete(request));
@@ -168,12 +131,33 @@ class Acks {
     }
   }
 
-  /** @returns {AckBody} */
-  #take() {
-    clearTimeout(this.#linger);
-    this.#linger = undefined;
-    return { consumerGroup: this.#group, acknowledgments: this.#waiting.splice(0) };
+  #sendWaiting() {
+    const acks = this.#take(Infinity);
+    if (acks) this.send(acks);
+  }
+
+  /**
+   * @param {number} bytesMax
+   * @returns {AckRequest | undefined}
+   */
+  #take(bytesMax) {
+    const parts = [];
+    let [bytes, count] = [bytesOf(this.#bodyStart) + 1, 0];
+    for (const each of this.#waiting) {
+      const more = bytesOf(each.json) + 1;
+      if (bytes + more > bytesMax) break;
+      parts.push(each.json);
+      bytes += more;
+      count += each.count;
+    }
+    if (count === 0) return undefined;
+    this.#waiting.splice(0, parts.length);
+    if (this.#waiting.length === 0) {
+      clearTimeout(this.#linger);
+      this.#linger = undefined;
+    }
+    return { body: new JsonText(`${this.#bodyStart}${parts.join()}]}`), bytes, count };
   }
 }
 
-export { Acks, completed, describe, failed, givenBack, postponed, retryMs };
+export { Acks, completed, failed, givenBack, postponed, retryMs };

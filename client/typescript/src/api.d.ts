@@ -94,11 +94,15 @@ export class Queen {
    * A queue whose `delivery` nobody has chosen becomes `jobs`: the jobs of a named partition run in
    * order, and all others side by side.
    *
-   * For each idle handler, a pop takes one partition that keeps order, or one other job.
+   * For each idle handler, a pop takes one partition that keeps order, or one other job. While a
+   * backlog lasts, the worker also prefetches about 20 ms of work for each handler. It gives back a
+   * job that has waited 100 ms for a handler, unless a handler blocks the event loop.
+   *
    * In a `span` queue a partition's batch is acknowledged at once, so up to `batch` jobs run again
    * after a crash; `attempt` counts deliveries of the batch, and jobs that use `complete` share its
    * retry count. A job whose lease has expired twice in a row may have crashed its workers, and runs
    * alone: the worker waits up to one lease time for running jobs, and pops no others for up to five.
+   * A process runs one such job at a time; a worker that gets another gives it back, and waits.
    *
    * When a lease is lost, `job.signal` aborts for every job of its pop. The handler should then
    * throw, which uses up no retry. If it returns, the job is completed provided its lease is still
@@ -127,6 +131,9 @@ export class Queen {
    * The outcome can remain `inDoubt` if the library generated none of the results' ids, or if a
    * key-value operation is conditional. Let that error propagate: either the transaction has
    * committed, or the job will run again.
+   *
+   * If the cell would always refuse the request, as with more results than the plan takes at once,
+   * and the handler lets that error propagate, the job becomes a dead letter without a retry.
    *
    * As with {@link send}, the results carry the caller's trace context, and one whose id is stored
    * already is left out.
@@ -197,6 +204,8 @@ export interface QueenOptions {
 
 export interface Logger {
   warn(message: string, error?: unknown): void;
+  /** Gets the failures that make dead letters. Without it, `warn` does. */
+  error?(message: string, error?: unknown): void;
 }
 
 export interface CallOptions {
@@ -283,7 +292,10 @@ export interface WorkOptions {
   group?: string;
   /** How soon the jobs of a dead worker are delivered again; 60 by default. */
   leaseSeconds?: number;
-  /** Where jobs keep order: how many jobs one pop may take; 10 by default, and one for each idle handler. */
+  /**
+   * Where jobs keep order, a pop may take so many; 10 by default, and one for each idle handler. If
+   * set, the worker prefetches fewer jobs than this, so 1 turns prefetching off.
+   */
   batch?: number;
   /** Resolve after so many calls of the handler. */
   maxJobs?: number;

@@ -1,7 +1,13 @@
 // The client's calls, which api.d.ts documents.
 /** @import * as api from "./api.js" */
 import { completed } from "./acks.js";
-import { ForbiddenError, LeaseLostError, errorOf } from "./errors.js";
+import {
+  ForbiddenError,
+  InvalidRequestError,
+  LeaseLostError,
+  PayloadTooLargeError,
+  errorOf,
+} from "./errors.js";
 import { jobPath, jobStateOf } from "./job-state.js";
 import { Delivery } from "./lease.js";
 import { checkNames, pushItem } from "./messages.js";
@@ -21,6 +27,10 @@ const ESSENTIAL_OPTIONS = ["delivery", "partitionConcurrency", "encryptionEnable
  * @param {string} value
  */
 const unquoted = (value) => value.replace(/^[\s"']+|[\s"']+$/g, "");
+
+/** @param {unknown} error */
+const isAlwaysRefused = (error) =>
+  (error instanceof InvalidRequestError || error instanceof PayloadTooLargeError) && !error.inDoubt;
 
 /** @implements {api.Queen} */
 class Queen {
@@ -146,7 +156,7 @@ class Queen {
   /** @type {api.Queen["complete"]} */
   async complete(job, results = [], options = {}) {
     checkNames(options, ["kv"]);
-    const delivery = Delivery.byJob.get(job);
+    const delivery = Delivery.of(job);
     if (!delivery || delivery.settling) {
       throw new TypeError("a job can be completed once, and only while a worker's handler runs it");
     }
@@ -160,7 +170,12 @@ class Queen {
     }));
     // Encoded at once, since the caller may change its data while the call waits for its turn.
     const body = new JsonText(JSON.stringify({ operations: [ack, ...pushes], ...options }));
-    delivery.transaction = this.#turns.take(delivery, () => this.#commit(delivery, body));
+    delivery.transaction = this.#turns.take(delivery, () =>
+      this.#commit(delivery, body).catch((error) => {
+        if (isAlwaysRefused(error)) delivery.refusal = error;
+        throw error;
+      }),
+    );
     try {
       await delivery.transaction;
     } finally {
@@ -208,7 +223,7 @@ class Queen {
     }
     const error = errorOf(200, result);
     error.inDoubt = backoff.inDoubt;
-    if (error instanceof LeaseLostError) delivery.lost.abort(error);
+    if (error instanceof LeaseLostError) delivery.lose(error);
     throw error;
   }
 }

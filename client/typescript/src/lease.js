@@ -22,19 +22,41 @@ import { Backoff, sleep, startTimer } from "./transport.js";
  * @property {boolean} [suspect]
  */
 
+const DELIVERY = Symbol("delivery");
+// A signal costs more than all the rest of a job, and few handlers read theirs.
+const LAZY_SIGNAL = {
+  enumerable: true,
+  /** @this {Job} */
+  get() {
+    return Delivery.of(this)?.signal;
+  },
+};
+
 /** The worker's record of one popped message. */
 class Delivery {
-  /** @type {WeakMap<Job, Delivery>} */
-  static byJob = new WeakMap();
-
   acknowledged = false;
   /** The handler has completed the job in a transaction. */
   committed = false;
+  /** Another worker may get the job. */
+  isLost = false;
+  /** When the job is logged, if it still runs without a time limit. */
+  longAt = Infinity;
   /** @type {Promise<void> | undefined} The transaction that waits or is under way. */
   transaction;
+  /** @type {Error | undefined} The error of a transaction that the cell would always refuse. */
+  refusal;
   /** @type {Countdown | undefined} While the worker waits for the handler. */
   timeLimit;
-  lost = new AbortController();
+  /** @type {AbortController | undefined} */
+  #lost;
+
+  /**
+   * @param {Job} job
+   * @returns {Delivery | undefined}
+   */
+  static of(job) {
+    return Reflect.get(Object(job), DELIVERY);
+  }
 
   /**
    * @param {string} queue
@@ -48,9 +70,13 @@ class Delivery {
     /** The job may have killed its last worker. */
     this.suspect = message.suspect ?? false;
     this.group = message.consumerGroup;
-    this.ids = { transactionId, partitionId, leaseId, ...(this.mode !== "span" && { offset }) };
-    /** @type {Job} */
-    this.job = {
+    this.ids = {
+      transactionId,
+      partitionId,
+      leaseId,
+      offset: this.mode === "span" ? undefined : offset,
+    };
+    this.job = /** @type {Job} */ ({
       data,
       queue,
       partition,
@@ -58,11 +84,21 @@ class Delivery {
       transactionId,
       attempt: message.deliveryAttempt,
       lastAttempt: message.lastAttempt ?? false,
-      signal: this.lost.signal,
-    };
-    // Not enumerable, so a program that compares or logs whole jobs does not meet it.
+    });
+    Object.defineProperty(this.job, "signal", LAZY_SIGNAL);
+    // Not enumerable, so a program that compares or logs whole jobs does not meet them.
     Object.defineProperty(this.job, "stopping", { value: stopping });
-    Delivery.byJob.set(this.job, this);
+    Object.defineProperty(this.job, DELIVERY, { value: this });
+  }
+
+  get signal() {
+    return (this.#lost ??= new AbortController()).signal;
+  }
+
+  /** @param {Error} [reason] */
+  lose(reason) {
+    this.isLost = true;
+    (this.#lost ??= new AbortController()).abort(reason);
   }
 
   /** An acknowledgement may have reached the cell, so a renewal need not find the message. */
@@ -79,6 +115,7 @@ class Delivery {
 class Lease {
   #transport;
   #deliveries;
+  #unreleased;
   #lengthMs;
   #deadline = 0;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -96,13 +133,17 @@ class Lease {
   constructor(transport, deliveries, seconds, poppedAt) {
     this.#transport = transport;
     this.#deliveries = deliveries;
+    this.#unreleased = deliveries.length;
     this.#lengthMs = seconds * 1000;
     // The lease began before the response arrived. A long poll hides by how much, so allow a third.
     this.#expireFrom(Math.max(poppedAt, performance.now() - this.#lengthMs / 3));
     this.#firstRenewal = startTimer(() => this.#renew(), this.#lengthMs / 3);
   }
 
-  close() {
+  /** @param {number} jobs that need the lease no more; it ends with the last */
+  release(jobs) {
+    this.#unreleased -= jobs;
+    if (this.#unreleased > 0) return;
     this.#closed?.abort();
     clearTimeout(this.#firstRenewal);
     clearTimeout(this.#expiry);
@@ -121,11 +162,11 @@ class Lease {
   }
 
   #lose() {
-    const held = this.#deliveries.filter((each) => !each.settling && !each.job.signal.aborted);
+    const held = this.#deliveries.filter((each) => !each.settling && !each.isLost);
     if (held.length === 0) return;
     const error = `lost the lease on ${held.length} jobs of queue ${held[0].job.queue}`;
     this.#transport.warn(error);
-    for (const each of held) each.lost.abort(errorOf(0, { code: "lease_expired", error }));
+    for (const each of held) each.lose(errorOf(0, { code: "lease_expired", error }));
   }
 
   /** A renewal counts the partitions of a `span` queue, and the messages of a work queue. */

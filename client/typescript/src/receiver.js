@@ -1,8 +1,9 @@
 // The endpoint of a target: verifies the cell's calls, and turns a handler's outcome into the
 // response. It uses only the web platform's APIs, so it also runs where Node's are missing.
 /** @import * as api from "./api.js" */
-import { describe, retryMs } from "./acks.js";
+import { retryMs } from "./acks.js";
 import { PermanentFailure, Postpone, RetryLater } from "./errors.js";
+import { describe, logFailure } from "./failures.js";
 import { checkHandler, refuseGenerator } from "./handlers.js";
 import { checkNames } from "./messages.js";
 import { secretsOf } from "./targets.js";
@@ -43,7 +44,7 @@ function receiver(handler, options = {}) {
       return new Response(null, { status: 204 });
     } catch (error) {
       if (error instanceof Postpone) return postponement(error);
-      logger.warn(`queencell: job ${fields.transactionId} of queue ${fields.queue} failed`, error);
+      logFailure(logger, fields, error);
       return failure(error);
     }
   };

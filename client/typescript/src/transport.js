@@ -13,6 +13,8 @@ const SILENCE_MS_MAX = 30_000;
 const RESERVE_OF_BURST = 0.4;
 const RATE_LIMIT_WARNING =
   "the plan's rate limit is reached, so sends and jobs wait; batches and concurrency save requests";
+// This refusal has the code of the rate limit, and names its own.
+const LONG_POLL_LIMIT = /too many waiting pops[^"]*/;
 const BACKOFF_FIRST_MS = 100;
 const BACKOFF_MAX_MS = 5_000;
 const WARNINGS_MAX = 100;
@@ -135,6 +137,8 @@ class Backoff {
   }
 }
 
+/** @typedef {{ timeoutMs?: number, signal?: AbortSignal }} AttemptOptions */
+
 class Transport {
   /** How long the rate limit needs to refill its reserve of requests, as of the latest response. */
   shortfallMs = 0;
@@ -142,7 +146,6 @@ class Transport {
   spareRequests = Infinity;
   #url;
   #headers;
-  #logger;
   /** @type {Set<string>} */
   #warned = new Set();
 
@@ -151,7 +154,7 @@ class Transport {
     this.retrySeconds = retrySeconds;
     this.#url = url.replace(/\/+$/, "");
     this.#headers = { authorization: `Bearer ${key}`, "content-type": "application/json" };
-    this.#logger = logger;
+    this.logger = logger;
   }
 
   /**
@@ -212,10 +215,22 @@ class Transport {
    * @param {string} method
    * @param {string} path
    * @param {unknown} body
-   * @param {{ timeoutMs?: number, signal?: AbortSignal }} options
+   * @param {AttemptOptions} options
    * @returns {Promise<any>}
    */
-  async attempt(method, path, body, { timeoutMs = RESPONSE_MS, signal } = {}) {
+  async attempt(method, path, body, options) {
+    return (await this.exchange(method, path, body, options)).result;
+  }
+
+  /**
+   * An `attempt` that also gives the size of the response.
+   * @param {string} method
+   * @param {string} path
+   * @param {unknown} body
+   * @param {AttemptOptions} options
+   * @returns {Promise<{ result: any, chars: number }>}
+   */
+  async exchange(method, path, body, { timeoutMs = RESPONSE_MS, signal }) {
     const url = this.#url + (path.startsWith("/") ? path : `/api/v1/${path}`);
     const json = body == null ? null : JsonText.of(body);
     /** @type {RequestInit} */
@@ -243,13 +258,17 @@ class Transport {
       signal?.removeEventListener("abort", abort);
     }
     [this.spareRequests, this.shortfallMs] = headroom(response.headers);
-    if (this.shortfallMs > 0 || (response.status === 429 && text.includes("rate_limited"))) {
-      this.warnOnce(RATE_LIMIT_WARNING);
+    if (this.shortfallMs > 0) this.warnOnce(RATE_LIMIT_WARNING);
+    if (response.status === 429 && text.includes("rate_limited")) {
+      const pollLimit = text.match(LONG_POLL_LIMIT);
+      this.warnOnce(
+        pollLimit ? `${pollLimit}, so new jobs can wait for some seconds` : RATE_LIMIT_WARNING,
+      );
     }
     const result = read(response, text);
     const ignored = response.headers.get("x-queen-ignored");
     if (ignored) this.warnOnce(`the cell ignores these fields: ${ignored}`);
-    return result;
+    return { result, chars: text.length };
   }
 
   /**
@@ -257,7 +276,7 @@ class Transport {
    * @param {[error?: unknown]} details
    */
   warn(text, ...details) {
-    this.#logger.warn(`queencell: ${text}`, ...details);
+    this.logger.warn(`queencell: ${text}`, ...details);
   }
 
   /** @param {string} text */
