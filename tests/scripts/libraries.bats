@@ -176,12 +176,20 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 @test "a CommonJS program tests its handler without a cell, also in Jest, whose require loads no ES module" {
   env -u QUEEN_URL -u QUEEN_KEY node unit-test.cjs
   node --no-require-module unit-test.cjs
-  echo 'test("sends", () => new (require("queencell").RecordingQueen)().send("jobs", 1));' >jest.test.js
+  cat >jest.test.js <<'JS'
+const { Queen, RecordingQueen } = require("queencell");
+test("sends", () => new RecordingQueen().send("jobs", 1));
+test("mocks fetch", async () => {
+  jest.spyOn(globalThis, "fetch").mockResolvedValue(Response.json("mocked"));
+  expect(await new Queen({ key: "none" }).request("GET", "account")).toBe("mocked");
+});
+JS
   "$JEST" jest.test.js
 }
 @test "the TypeScript library loads as plain ES modules" { node --experimental-vm-modules es-modules.mjs; }
 @test "the calls of the TypeScript library" { new_tenant && timeout 900 node typescript-calls.mjs; }
 @test "the TypeScript worker's prefetching, suspects and dead letters" { timeout 900 node typescript-worker.mjs; }
+@test "the TypeScript library's connections" { new_tenant && timeout 900 node typescript-connections.mjs; }
 
 @test "the receivers in FastAPI, Django and Hono answer signed calls, and get the jobs of a target" { call_receivers; }
 # bats test_tags=breadth

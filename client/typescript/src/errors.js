@@ -1,6 +1,9 @@
 // The error classes, and which error code throws which.
 /** @import * as api from "./api.js" */
 
+const NOT_CONNECTED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|ERR_PROXY_TUNNEL)$|CONNECT_TIMEOUT$/;
+const UNTRUSTED = /CERT|UNABLE_TO_VERIFY/;
+
 class PermanentFailure extends Error {
   name = "PermanentFailure";
 }
@@ -135,6 +138,19 @@ function errorOf(status, body) {
   return Object.assign(error, { code, status, reason, inDoubt: code === "in_doubt" });
 }
 
+/**
+ * @param {URL} url
+ * @param {any} cause the HTTP client's error
+ */
+function connectionError(url, cause) {
+  const text = `no response from ${url.origin}: ${cause.message || cause.code}`;
+  const error = errorOf(0, { code: "connection_failed", error: text });
+  error.cause = cause;
+  error.temporary = !UNTRUSTED.test(cause.code);
+  error.inDoubt = error.temporary && !NOT_CONNECTED.test(cause.code);
+  return error;
+}
+
 /** @param {QueenError} error */
 function copyOf(error) {
   const Kind = /** @type {typeof QueenError} */ (error.constructor);
@@ -156,6 +172,7 @@ export {
   RetryLater,
   UnauthorizedError,
   UnavailableError,
+  connectionError,
   copyOf,
   errorOf,
 };

@@ -185,7 +185,7 @@ class PushQueue {
         onEnd: (error) => {
           signal?.removeEventListener("abort", cancel);
           this.#sends.delete(send);
-          if (this.#sends.size === 0) this.#pushing?.abort();
+          if (this.#sends.size === 0) this.#pushing?.abort("done"); // The default reason costs a stack trace.
           if (error) reject(error);
           else resolve();
         },
@@ -322,7 +322,10 @@ class PushQueue {
     const entries = sent.flatMap(([, each]) => each);
     for (const entry of entries) entry.inDoubt ||= isRepeat;
     const body = new JsonText(`{"items":[${entries.map((entry) => entry.json).join(",")}]}`);
-    return { sent, results: await this.#transport.attempt("POST", "push", body, { signal }) };
+    return {
+      sent,
+      results: await this.#transport.attempt("POST", "push", body, { signal, isRepeat }),
+    };
   }
 
   /**

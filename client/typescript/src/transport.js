@@ -2,6 +2,7 @@
 /** @import { Logger } from "./api.js" */
 import { QueenError, RateLimitedError, errorOf } from "./errors.js";
 import { hedged } from "./hedging.js";
+import { fetchClient } from "./http-fetch.js";
 
 // A cell responds within 35 s, plus the time that a long poll asks for.
 const RESPONSE_MS = 65_000;
@@ -18,8 +19,6 @@ const LONG_POLL_LIMIT = /too many waiting pops[^"]*/;
 const BACKOFF_FIRST_MS = 100;
 const BACKOFF_MAX_MS = 5_000;
 const WARNINGS_MAX = 100;
-const NOT_CONNECTED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$/;
-const UNTRUSTED = /CERT|UNABLE_TO_VERIFY/;
 
 /**
  * Cloudflare Workers tie each timer, signal and connection to the request that has created it, and
@@ -137,9 +136,24 @@ class Backoff {
   }
 }
 
-/** @typedef {{ timeoutMs?: number, signal?: AbortSignal }} AttemptOptions */
+/**
+ * @typedef {{ status: number, headers: Pick<Headers, "get">, text: string }} Reply
+ * @typedef {object} HttpRequest
+ * @property {string} method
+ * @property {Record<string, string>} headers
+ * @property {string | null} body
+ * @property {() => void} onResponse called before the response's body is read
+ */
+/**
+ * @typedef {object} HttpClient
+ * @property {(url: URL, request: HttpRequest) => { reply: Promise<Reply>, abort(reason: Error): void }} start
+ * @property {(url: URL) => void} [closeIdleConnections]
+ */
+/** @typedef {{ timeoutMs?: number, signal?: AbortSignal, isRepeat?: boolean }} AttemptOptions */
 
 class Transport {
+  static client = fetchClient;
+
   /** How long the rate limit needs to refill its reserve of requests, as of the latest response. */
   shortfallMs = 0;
   /** How many requests the rate limit allows beyond that reserve. */
@@ -174,7 +188,7 @@ class Transport {
           (isRepeat, ended) => {
             backoff.inDoubt ||= isRepeat;
             const timeoutMs = backoff.attemptMs();
-            return this.attempt(method, path, body, { timeoutMs, signal: ended });
+            return this.attempt(method, path, body, { timeoutMs, signal: ended, isRepeat });
           },
           () => backoff.silenceMs(JsonText.of(body ?? null).length),
           signal,
@@ -230,33 +244,34 @@ class Transport {
    * @param {AttemptOptions} options
    * @returns {Promise<{ result: any, chars: number }>}
    */
-  async exchange(method, path, body, { timeoutMs = RESPONSE_MS, signal }) {
-    const url = this.#url + (path.startsWith("/") ? path : `/api/v1/${path}`);
+  async exchange(method, path, body, { timeoutMs = RESPONSE_MS, signal, isRepeat }) {
+    const { client } = Transport;
+    const url = new URL(this.#url + (path.startsWith("/") ? path : `/api/v1/${path}`));
     const json = body == null ? null : JsonText.of(body);
-    /** @type {RequestInit} */
-    const request = {
+    // Whatever has silenced one connection, such as a NAT that forgets, has hit the others too.
+    if (isRepeat) client.closeIdleConnections?.(url);
+    const abort = () => request.abort(new Error("timed out"));
+    // A response that has begun may hold leased jobs, so only the time-out ends it.
+    const ignoreSignal = () => signal?.removeEventListener("abort", abort);
+    const request = client.start(url, {
       method,
       headers: this.#headers,
       body: json,
-      redirect: "manual",
-    };
-    const controller = new AbortController();
-    const abort = () => controller.abort(new Error("timed out"));
+      onResponse: ignoreSignal,
+    });
     const timer = setTimeout(abort, timeoutMs + (json?.length ?? 0) / SLOW_UPLOAD_BYTES_PER_MS);
     signal?.addEventListener("abort", abort);
-    let response, text;
+    let response;
     try {
-      response = await fetch(url, { ...request, signal: controller.signal });
-      // A response that has begun may hold leased jobs, so only the time-out ends it.
-      signal?.removeEventListener("abort", abort);
-      text = await response.text();
-    } catch (failure) {
-      void new Request(url, request); // Throws if the fault is in the arguments.
-      throw connectionError(this.#url, failure);
+      response = await request.reply;
+    } catch (error) {
+      if (!signal?.aborted) client.closeIdleConnections?.(url);
+      throw error;
     } finally {
       clearTimeout(timer);
-      signal?.removeEventListener("abort", abort);
+      ignoreSignal();
     }
+    const { text } = response;
     [this.spareRequests, this.shortfallMs] = headroom(response.headers);
     if (this.shortfallMs > 0) this.warnOnce(RATE_LIMIT_WARNING);
     if (response.status === 429 && text.includes("rate_limited")) {
@@ -265,7 +280,7 @@ class Transport {
         pollLimit ? `${pollLimit}, so new jobs can wait for some seconds` : RATE_LIMIT_WARNING,
       );
     }
-    const result = read(response, text);
+    const result = read(response);
     const ignored = response.headers.get("x-queen-ignored");
     if (ignored) this.warnOnce(`the cell ignores these fields: ${ignored}`);
     return { result, chars: text.length };
@@ -289,7 +304,7 @@ class Transport {
 
 /**
  * The spare requests, and the shortfall in milliseconds.
- * @param {Headers} headers
+ * @param {Reply["headers"]} headers
  */
 function headroom(headers) {
   const policy = headers.get("ratelimit-policy")?.match(/"requests";q=([1-9]\d*);w=(\d+)/);
@@ -303,30 +318,13 @@ function headroom(headers) {
   return [Math.max(0, spare), 1000 * seconds];
 }
 
-/**
- * @param {string} url
- * @param {any} failure what `fetch` threw
- */
-function connectionError(url, failure) {
-  const cause = failure.cause ?? failure;
-  const text = `no response from ${url}: ${cause.message || cause.code}`;
-  const error = errorOf(0, { code: "connection_failed", error: text });
-  error.cause = cause;
-  error.temporary = !UNTRUSTED.test(cause.code);
-  error.inDoubt = error.temporary && !NOT_CONNECTED.test(cause.code);
-  return error;
-}
-
-/**
- * @param {Response} response
- * @param {string} text
- */
-function read({ ok, status, headers }, text) {
+/** @param {Reply} reply */
+function read({ status, headers, text }) {
   if (status === 200 && headers.get("content-type")?.startsWith("text/plain")) return text;
   let body;
   try {
     body = text ? JSON.parse(text) : null;
-    if (ok) return body;
+    if (status >= 200 && status < 300) return body;
   } catch {
     body = null;
   }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { SourceTextModule } from "node:vm";
 
-const entry = import.meta.resolve("queencell");
+const entry = new URL("index.js", import.meta.resolve("queencell")).href;
 const modules: Record<string, SourceTextModule> = {};
 const load = (name: string) =>
   (modules[name] ??= new SourceTextModule(readFileSync(new URL(name, entry), "utf8")));

@@ -1,7 +1,7 @@
 // What the TypeScript library does beyond the shared scenarios. All tests share one tenant.
-import { fetched } from "./wrapped-fetch.mjs";
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { subscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { type ServerResponse, createServer } from "node:http";
@@ -125,12 +125,6 @@ test("a slow response counts although a repeat of its call was refused", async (
   t.after(() => server.close().closeAllConnections());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   await new queencell.Queen({ url, retrySeconds: 12 }).declare("p");
-});
-
-test("pops go through a fetch that the application has wrapped before the import", async () => {
-  await queen.send("s", 1);
-  await queen.work("s", () => {}, { maxJobs: 1 });
-  assert.ok(fetched.some((url) => url.includes("/pop/queue/s?")));
 });
 
 test("a raw call returns plain text", async () => {
@@ -311,9 +305,10 @@ test("a target is set twice, read and removed", async () => {
 });
 
 test("a large import leaves in pushes that suit a slow line", async () => {
-  const before = fetched.length;
+  let pushes = 0;
+  subscribe("http.client.request.start", () => pushes++);
   await queen.sendMany(Array(12).fill({ queue: "b", data: "x".repeat(100_000) }));
-  assert.ok(fetched.length - before >= 2);
+  assert.ok(pushes >= 2);
 });
 
 test("a full queue holds back no other, and a cancelled send is withdrawn", async () => {

@@ -35,11 +35,11 @@ final class LibraryPackages {
   private static final String NPM_FILES =
       """
       LICENSE package.json src/acks.js src/api.d.cts src/api.d.ts src/client.js src/errors.js
-      src/failures.js src/handlers.js src/hedging.js src/index.cjs src/index.js src/job-buffer.js
-      src/job-state.js src/lease.js src/messages.js src/prefetch.js src/producer.js
-      src/push-queue.js src/receiver.js src/runner.js src/signals.js src/suspect-slot.js
-      src/targets.js src/testing.js src/timers.js src/transport.js src/turns.js src/work-options.js
-      src/worker.js
+      src/failures.js src/handlers.js src/hedging.js src/http-fetch.js src/http-node.js
+      src/index-node.js src/index.cjs src/index.js src/job-buffer.js src/job-state.js src/lease.js
+      src/messages.js src/prefetch.js src/producer.js src/push-queue.js src/receiver.js
+      src/runner.js src/signals.js src/suspect-slot.js src/targets.js src/testing.js src/timers.js
+      src/transport.js src/turns.js src/work-options.js src/worker.js
       """;
   private static final LocalDateTime FILE_TIME = LocalDateTime.of(2000, 1, 1, 0, 0);
 
