@@ -145,7 +145,7 @@ class Turns:
             self.longest_wait = max(self.longest_wait, self.turns - self.served_at[name])
             self.served_at[name] = self.turns
             ids = {key: message[key] for key in ("transactionId", "partitionId", "leaseId")}
-            # Without retriesPerMessage, each failed message would come again in a pop of its own.
+            # Without retriesPerMessage, a failed message would in the end get a pop of its own.
             acks.append({**ids, "status": "failed" if name in self.failing else "completed", "retriesPerMessage": True})
         if not acks:
             raise BenchError("a pop got nothing from the backlog")

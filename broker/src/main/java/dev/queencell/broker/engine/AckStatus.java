@@ -30,6 +30,11 @@ public enum AckStatus {
     return this == RETRY || this == FAILED || this == DLQ;
   }
 
+  /** Whether it counts towards {@code retryLimit}, in a queue that may count all deliveries. */
+  public boolean usesRetry(boolean countsDeliveries) {
+    return this == FAILED || (this == RETRY && countsDeliveries);
+  }
+
   /** Whether the consumer has begun the message and not completed it. */
   public boolean isUnfinished() {
     return this == POSTPONE || isFailure();

@@ -293,7 +293,7 @@ public final class Rows {
    * spans of consecutive messages.
    *
    * @param unanswered consecutive leases that have expired
-   * @param singlyUpTo up to this offset each lease covers one message; -1 for none
+   * @param singlyUpTo up to this offset each message gets a pop of its own; -1 for none
    * @param singlyAfterFailure a failed batch is the cause of that, and no expired lease
    * @param retryAtMicros the end of a {@code retryDelay}; 0 for none
    */

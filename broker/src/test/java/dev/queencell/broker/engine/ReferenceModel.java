@@ -169,13 +169,13 @@ final class ReferenceModel {
     boolean wide = "".equals(counts) && deadLetters;
     int most = Math.max(6, 2 * retryLimit + 2);
     cursor.unanswered = Math.min(cursor.unanswered + 1, wide ? most : all ? 2 : 0);
-    if (!single) {
-      cursor.singlyUpTo =
-          all || (wide && cursor.unanswered >= most - 1) ? cursor.leaseEnd : cursor.singlyUpTo;
-    } else if (all ? cursor.retries >= retryLimit : wide && cursor.unanswered == most) {
+    if (single && (all ? cursor.retries >= retryLimit : wide && cursor.unanswered == most)) {
       giveUp(stored, cursor, cursor.leaseEnd, deadLetters);
-    } else {
-      cursor.retries += all ? 1 : 0;
+      return;
+    }
+    cursor.retries += all && single ? 1 : 0;
+    if (all ? !single || cursor.retries >= retryLimit : wide && cursor.unanswered >= most - 1) {
+      cursor.singlyUpTo = Math.max(cursor.singlyUpTo, cursor.leaseEnd);
     }
   }
 
@@ -223,12 +223,8 @@ final class ReferenceModel {
         ok = Math.max(ok, offset);
       }
     }
-    boolean isHeadDone =
-        ok > cursor.committed || (!cursor.lease.isEmpty() && ok >= cursor.attemptBase);
-    if (signal != null && signal.retriesPerMessage() && isHeadDone) {
-      cursor.retries = 0;
-    }
-    splitIfFailed(stored, cursor, items);
+    int lastFailed = lastFailed(stored, cursor, items);
+    spareRetryIfAmongOthers(stored, cursor, items, lastFailed);
     if (signal != null && signal.status() == AckStatus.GIVE_BACK) {
       giveBackRest(cursor, ok);
     } else if (signal != null && signal.status() == AckStatus.POSTPONE) {
@@ -238,26 +234,33 @@ final class ReferenceModel {
     } else {
       settle(stored, cursor, signal, signalAt, ok);
     }
+    if (signal != null && signal.status().isFailure() && cursor.retries >= retryLimit) {
+      cursor.singlyUpTo = Math.max(cursor.singlyUpTo, lastFailed);
+    }
     return List.copyOf(responses);
   }
 
-  /** A batch that has failed as a whole comes again one by one, and its first has a try left. */
-  private void splitIfFailed(Partition stored, Cursor cursor, List<AckItem> items) {
-    int last = -1;
-    for (var item : items) {
-      int offset = stored.offsets.getOrDefault(item.transactionId().text(), -1);
-      if (offset <= cursor.committed || (!item.leaseId().isEmpty() && offset > cursor.leaseEnd)) {
-        continue;
-      }
-      if (item.status() == AckStatus.COMPLETED) {
-        return;
-      }
-      if (isCharged(item.status()) && !item.retriesPerMessage()) {
-        last = Math.max(last, Math.min(offset, cursor.leaseEnd));
-      }
-    }
-    if (!cursor.lease.isEmpty() && last > Math.max(cursor.committed + 1, stored.first)) {
-      cursor.singlyUpTo = last;
+  /** The last message that a call fails without having judged it alone; -1 for none. */
+  private int lastFailed(Partition stored, Cursor cursor, List<AckItem> items) {
+    return items.stream()
+        .filter(item -> isCharged(item.status()) && !item.retriesPerMessage())
+        .mapToInt(item -> stored.offsets.getOrDefault(item.transactionId().text(), -1))
+        .filter(offset -> offset > cursor.committed)
+        .filter(offset -> items.getFirst().leaseId().isEmpty() || offset <= cursor.leaseEnd)
+        .max()
+        .orElse(-1);
+  }
+
+  /** A message that fails with others keeps a retry, which it gets alone. */
+  private void spareRetryIfAmongOthers(
+      Partition stored, Cursor cursor, List<AckItem> items, int lastFailed) {
+    int head = Math.max(cursor.committed + 1, stored.first);
+    long failures =
+        items.stream()
+            .filter(item -> item.status() == AckStatus.FAILED || item.status() == AckStatus.RETRY)
+            .filter(item -> !item.retriesPerMessage())
+            .count();
+    if (lastFailed > head || (lastFailed >= 0 && failures > 1 && head > cursor.singlyUpTo)) {
       cursor.retries = Math.clamp(retryLimit - 1, 0, cursor.retries);
     }
   }
@@ -292,8 +295,7 @@ final class ReferenceModel {
 
   private void settle(Partition stored, Cursor cursor, AckItem failure, int signalAt, int ok) {
     var signal = failure == null ? AckStatus.COMPLETED : failure.status();
-    boolean all = "deliveries".equals(counts);
-    cursor.retries = all && ok > cursor.committed ? 0 : cursor.retries;
+    cursor.retries = ok > cursor.committed ? 0 : cursor.retries;
     cursor.unanswered = 0;
     cursor.committed = ok;
     if (signal == AckStatus.COMPLETED) {

@@ -54,7 +54,7 @@ class RetriesInBatchesTest extends PagingFixture {
 
   @Test
   void theJobsOfAFailedSpanAreNoSuspects() {
-    queue.configure("'retryDelay':0");
+    queue.configure("'retryDelay':0,'retryLimit':1");
     queue.push("a", "b");
     queue.ack(queue.pop(2), AckStatus.FAILED);
     simulation.kill();

@@ -1,13 +1,10 @@
 package dev.queencell.broker.writer;
 
-import static dev.queencell.broker.engine.AckStatus.COMPLETED;
-import static dev.queencell.broker.engine.AckStatus.FAILED;
 import static dev.queencell.broker.writer.SimulatedQueue.ORDINARY;
 import static dev.queencell.broker.writer.SimulatedQueue.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.writer.calls.MoveCalls;
 import java.time.Duration;
@@ -21,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests when a {@code span} queue stores its lease on a range of messages, and what follows the
- * lease's expiry or a failure.
+ * lease's expiry.
  */
 class SpanLeaseTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
@@ -58,34 +55,6 @@ class SpanLeaseTest {
     simulation.pass(Duration.ofMillis(2));
 
     assertEquals(List.of("job"), texts(waiting.getNow(List.of())));
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void withRetriesPerMessageAJobInheritsNoFailureFromTheOneBeforeIt(boolean perMessage) {
-    queue
-        .configure("'retryDelay':0,'retryLimit':1,'retryLimitCounts':'failures'")
-        .push("recovers", "fails once");
-    queue.ack(queue.pop(2).getFirst(), FAILED);
-    var got = queue.pop(2);
-    var last = SimulatedQueue.item(got.getLast(), FAILED);
-    var items =
-        List.of(
-            SimulatedQueue.item(got.getFirst(), COMPLETED),
-            new AckItem(
-                last.transactionId(),
-                last.partitionId(),
-                FAILED,
-                last.leaseId(),
-                null,
-                perMessage,
-                -1,
-                -1,
-                null));
-
-    queue.ackItems(items);
-
-    assertEquals(perMessage ? List.of("fails once") : List.of(), texts(queue.pop(2)));
   }
 
   @Test

@@ -91,7 +91,7 @@ public final class AppMode {
           "tenant %d is group %s of %s".formatted(member.index(), member.group(), member.queue()));
     }
     console.line(
-        "dead letters %d, of which %d would have succeeded on the next attempt: the broker counts failures per partition"
+        "dead letters %d, of which %d would have succeeded on the next attempt"
             .formatted(failures.deadLetters(), failures.deadBeforeTheirTime()));
   }
 }

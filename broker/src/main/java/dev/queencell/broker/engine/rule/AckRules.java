@@ -22,8 +22,8 @@ public final class AckRules {
    * The input of an acknowledgement decision: the cursor's offset, lease and retry count, and the
    * queue's retry options.
    *
-   * @param countsDeliveries a {@code retry} counts as a failure, and the count applies only to the
-   *     message at the cursor, so completing any message resets it
+   * @param retries the failures of the first unfinished message; completing it resets them
+   * @param countsDeliveries a {@code retry} counts as a failure
    */
   public record Before(
       long committed,
@@ -148,8 +148,7 @@ public final class AckRules {
         completed = Math.max(completed, offsets[i]);
       }
     }
-    boolean anew = before.countsDeliveries() && completed > before.committed();
-    int retries = anew ? 0 : before.retries();
+    int retries = completed > before.committed() ? 0 : before.retries();
     if (signal == AckStatus.COMPLETED) {
       boolean whole = before.leased() && completed >= before.leaseEnd();
       return new Decision(completed, whole, whole, whole ? 0 : retries, -1, signalAt, signal);
@@ -159,12 +158,7 @@ public final class AckRules {
 
   private static Decision signalled(
       Before before, AckStatus signal, long signalAt, long completed, int retries) {
-    if (!signal.isFailure()) {
-      // The failures of the messages that are completed now don't count against the next one.
-      int kept = completed > before.committed() ? 0 : retries;
-      return new Decision(completed, true, false, kept, -1, signalAt, signal);
-    }
-    if (signal == AckStatus.RETRY && !before.countsDeliveries()) {
+    if (!signal.usesRetry(before.countsDeliveries()) && signal != AckStatus.DLQ) {
       return new Decision(completed, true, false, retries, -1, signalAt, signal);
     }
     if (signal != AckStatus.DLQ && retries < before.retryLimit()) {

@@ -223,6 +223,12 @@ public final class Basket {
     isClosed = true;
   }
 
+  /** Closes it, and leaves a partition at the front of the ready list, for the next pop. */
+  public void closeBefore(GroupCursor cursor) {
+    cursor.group.rotation.putFirst(cursor);
+    close();
+  }
+
   public boolean isClosed() {
     return isClosed;
   }

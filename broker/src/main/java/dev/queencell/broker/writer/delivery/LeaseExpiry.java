@@ -36,6 +36,11 @@ public record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean
         retries, now, !single && now >= unansweredMax - 1, single && now == unansweredMax);
   }
 
+  /** Whether the next expiry of a lease on a single message would give it up. */
+  public boolean leavesOneTry(QueueOptions options) {
+    return decide(options, /* single= */ true, retries, unanswered).givesUp;
+  }
+
   /**
    * Whether a consumer should run nothing beside a message, in case the message crashes it. That
    * holds after two {@code expiries} in a row, and after one if the next would give the message up.

@@ -332,9 +332,7 @@ final class MessageAcks implements Acks {
   }
 
   private boolean countsAsFailure(OpenMessage message) {
-    var status = fate(message);
-    return status == AckStatus.FAILED
-        || (status == AckStatus.RETRY && cursor.options().countsDeliveries());
+    return fate(message).usesRetry(cursor.options().countsDeliveries());
   }
 
   private boolean becomesLetter(OpenMessage message) {

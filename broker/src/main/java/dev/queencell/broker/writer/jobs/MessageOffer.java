@@ -247,7 +247,7 @@ final class MessageOffer implements Basket.Offer {
     if (alone && (!pieces.isEmpty() || basket.hasOthers())) {
       if (pieces.isEmpty()) {
         // The next pop begins here, so that busy partitions can't keep the message waiting.
-        keepTurn();
+        basket.closeBefore(cursor);
       }
       return End.STOP;
     }
@@ -397,7 +397,7 @@ final class MessageOffer implements Basket.Offer {
     openingsLeft = available();
     if (!autoAck && basket.coming() > 0 && openingsLeft <= basket.coming()) {
       // What is coming from the pop's other reads may use up the capacity; a later try will know.
-      keepTurn();
+      basket.closeBefore(cursor);
       return End.STOP;
     }
     boolean isAtHead = next == cursor.nextWanted();
@@ -540,12 +540,6 @@ final class MessageOffer implements Basket.Offer {
       seen.add(segment);
     }
     return segment;
-  }
-
-  /** Ends the pop's search here, and leaves the partition at the front of the ready list. */
-  private void keepTurn() {
-    cursor.group.rotation.putFirst(cursor);
-    basket.close();
   }
 
   // Taking the offer.

@@ -31,8 +31,8 @@ import java.util.Objects;
  * ({@code retries}) decide between those; {@code attempts}, the deliveries from the offset {@code
  * attemptBase}, set the backoff; an acknowledgement resets the count of expired leases.
  *
- * <p>Items that complete nothing, and fail leased messages beyond the first, make a <em>failed
- * batch</em>. The faulty message is then unknown, so they come again one by one. Items with {@code
+ * <p>A consumer may fail a whole pop, of several partitions, for one faulty message. So once only
+ * one retry is left, the failed messages each come in a pop of their own. Items with {@code
  * retriesPerMessage} are exempt: their consumer has judged each message alone.
  *
  * <p>Parallel transactions may come in any order. One whose message a higher offset has completed
@@ -57,7 +57,7 @@ final class SpanAcks implements Acks {
   // Of the latest decision. A negative offset is a reason of AckRules, such as BELOW_CURSOR.
   private boolean isLimitedToLease; // Items beyond the leased range are refused.
   private final long[] offsets;
-  private long failedBatchEnd;
+  private int lastFailed; // The item that fails the highest offset, of those not exempt; or -1.
   private AckRules.Decision decision;
 
   /** Judges messages that are completed already; null unless a transaction may name one. */
@@ -131,51 +131,39 @@ final class SpanAcks implements Acks {
     return late != null && late.knows(key);
   }
 
-  /** The failures that count against the signal's message. */
-  private int failuresBefore() {
-    if (cursor.retries == 0 || countsAnew()) {
-      return 0;
-    }
-    // Any message of a failed batch may be at fault, so the first gets one more try, alone.
-    int spared = failedBatchEnd < 0 ? Integer.MAX_VALUE : cursor.options().retryLimit() - 1;
-    return Math.clamp(spared, 0, cursor.headFailures());
-  }
-
   /**
-   * Whether the retry count restarts: the message that failed before is completed, and the signal
-   * wants its own count ({@code retriesPerMessage}).
+   * The failures that count against the signal's message. One that fails with others keeps a retry,
+   * to come alone. It may have none left if {@code retryLimit} was lowered, for example.
    */
-  private boolean countsAnew() {
-    int signal = -1;
-    long firstCompleted = Long.MAX_VALUE;
-    for (int i = 0; i < offsets.length; i++) {
-      if (offsets[i] >= 0 && statuses[i] == AckStatus.COMPLETED) {
-        firstCompleted = Math.min(firstCompleted, offsets[i]);
-      } else if (offsets[i] >= 0 && (signal < 0 || offsets[i] < offsets[signal])) {
-        signal = i;
-      }
-    }
-    boolean wasCompleted = cursor.lease != null && cursor.committed() >= cursor.attemptBase;
-    return signal >= 0
-        && batch.items.get(signal).retriesPerMessage()
-        && (wasCompleted || firstCompleted < offsets[signal]);
+  private int failuresBefore() {
+    int failures = cursor.headFailures();
+    return failures > 0 && failsWithOthers()
+        ? Math.clamp(cursor.options().retryLimit() - 1, 0, failures)
+        : failures;
   }
 
-  /** The last offset of a failed batch; -1 if the items don't make one. */
-  private long findFailedBatchEnd() {
-    long last = -1;
+  private boolean failsWithOthers() {
+    if (lastFailed < 0) {
+      return false;
+    }
+    boolean failsLater = offsets[lastFailed] > cursor.nextWanted() && !cursor.group.conflates();
+    // A request may also report several pops that had one message each.
+    return failsLater
+        || (!cursor.comesAlone()
+            && batch.failedBatches.contains(batch.items.get(lastFailed), /* leaseSize= */ 0));
+  }
+
+  private int findLastFailed() {
+    boolean countsDeliveries = cursor.options().countsDeliveries();
+    int last = -1;
     for (int i = 0; i < offsets.length; i++) {
-      if (offsets[i] >= 0 && statuses[i] == AckStatus.COMPLETED) {
-        return -1;
-      }
-      boolean fails =
-          statuses[i] == AckStatus.FAILED
-              || (statuses[i] == AckStatus.RETRY && cursor.options().countsDeliveries());
-      if (fails && !batch.items.get(i).retriesPerMessage()) {
-        last = Math.max(last, Math.min(offsets[i], cursor.leaseEnd()));
+      if (statuses[i].usesRetry(countsDeliveries)
+          && !batch.items.get(i).retriesPerMessage()
+          && offsets[i] > (last < 0 ? -1 : offsets[last])) {
+        last = i;
       }
     }
-    return last > cursor.nextWanted() && !cursor.group.conflates() ? last : -1;
+    return last;
   }
 
   private void findOffsets() {
@@ -239,7 +227,7 @@ final class SpanAcks implements Acks {
 
   private Step decide(WriterCommand<?> waiter) {
     var options = cursor.options();
-    failedBatchEnd = findFailedBatchEnd();
+    lastFailed = findLastFailed();
     var before =
         new AckRules.Before(
             cursor.committed(),
@@ -281,7 +269,8 @@ final class SpanAcks implements Acks {
     long dead = decision.deadLetter();
     if (dead >= 0) {
       var cause = Objects.requireNonNullElse(error(dead), AckBatch.RETRIES_EXHAUSTED);
-      deadLetters.file(cursor, poison.segment(), dead, cause, cursor.headFailures());
+      int failures = cursor.status().mayGiveUp(dead) ? cursor.headFailures() : 0;
+      deadLetters.file(cursor, poison.segment(), dead, cause, failures);
     }
     var signal = decision.signal();
     if (signal.isFailure()) {
@@ -310,8 +299,9 @@ final class SpanAcks implements Acks {
     if (released) {
       leases.release(cursor);
     }
-    if (failedBatchEnd >= 0) {
-      cursor.deliverSingly(failedBatchEnd, /* afterFailure= */ true);
+    boolean nextIsLast = signal.isFailure() && decision.retries() >= cursor.options().retryLimit();
+    if (nextIsLast && lastFailed >= 0) {
+      cursor.deliverSingly(offsets[lastFailed], /* afterFailure= */ true);
     }
     boolean comesAgain = signal.isUnfinished() && !decision.batchCompleted();
     if (comesAgain) {

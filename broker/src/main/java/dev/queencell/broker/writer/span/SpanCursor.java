@@ -32,13 +32,13 @@ public final class SpanCursor extends GroupCursor {
 
   long attemptBase = -1; // The first offset of the last delivered span; -1 before any.
 
-  /** The failures of the span at the head that count towards {@code retryLimit}. */
+  /** The failures since the first unfinished message became the first; see {@code retryLimit}. */
   int retries;
 
   /** Leases in a row that expired without an acknowledgement, see {@code LeaseExpiry}. */
   int unanswered;
 
-  /** Up to this offset each lease covers one message, to find the poison one; else -1. */
+  /** Up to this offset each message gets a pop of its own, to find the poison one; else -1. */
   long singlyUpTo = -1;
 
   /**
@@ -109,10 +109,18 @@ public final class SpanCursor extends GroupCursor {
     return changes;
   }
 
-  /** Gives each message up to an offset a lease of its own, to find the poison one. */
+  /** Gives each message up to an offset a pop of its own, to find the poison one. */
   void deliverSingly(long upTo, boolean afterFailure) {
-    singlyUpTo = upTo;
-    singlyAfterFailure = afterFailure;
+    if (upTo > Math.max(singlyUpTo, committed())) {
+      singlyUpTo = upTo;
+      singlyAfterFailure = afterFailure;
+      markDirty();
+    }
+  }
+
+  /** Whether the first unfinished message gets a pop of its own. */
+  boolean comesAlone() {
+    return nextWanted() <= singlyUpTo;
   }
 
   void resetExpiries() {

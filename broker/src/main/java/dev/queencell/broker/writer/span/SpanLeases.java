@@ -100,7 +100,8 @@ public record SpanLeases(
     }
     release(cursor);
     cursor.unanswered = decision.unanswered();
-    if (decision.oneByOne()) {
+    // A lease on one message may have shared its pop with other partitions.
+    if (decision.oneByOne() || decision.leavesOneTry(options)) {
       cursor.deliverSingly(lease.end, /* afterFailure= */ false);
     }
     cursor.retries = decision.retries();

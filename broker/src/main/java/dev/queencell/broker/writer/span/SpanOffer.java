@@ -48,20 +48,27 @@ final class SpanOffer implements Basket.Offer {
   }
 
   void offerNext() {
+    boolean alone = cursor.comesAlone() && !basket.request.autoAck();
+    if (alone && basket.hasOthers()) {
+      basket.closeBefore(cursor);
+      return;
+    }
     if (cursor.group.conflates()) {
       offerNewest();
     } else {
-      offerSpan();
+      offerSpan(alone ? 1 : basket.wanted());
+    }
+    if (alone && (count > 0 || (cursor.isFetching() && basket.waitsForReads()))) {
+      basket.close();
     }
   }
 
-  private void offerSpan() {
+  private void offerSpan(int messagesMax) {
     var partition = cursor.partition;
     var found = new ArrayList<Run>(1);
     long start = cursor.nextWanted();
     long offset = start;
-    boolean singly = start <= cursor.singlyUpTo && !basket.request.autoAck();
-    int left = singly ? 1 : basket.wanted();
+    int left = messagesMax;
     var keptDuringRead = new ArrayList<Segment>(1);
     boolean isAtUncachedSegment = false;
     boolean isAtDelayed = false;
@@ -244,7 +251,7 @@ final class SpanOffer implements Basket.Offer {
     }
     // After an auto-ack the partition may be ready again; a leased partition is not.
     cursor.markReady();
-    return autoAck ? runs : described(isSuspect(start));
+    return autoAck ? runs : described(isSuspect());
   }
 
   /**
@@ -279,9 +286,9 @@ final class SpanOffer implements Basket.Offer {
    * for one expiry if expiries count as failures ({@code countsDeliveries}), and otherwise for
    * enough to be suspect.
    */
-  private boolean isSuspect(long start) {
+  private boolean isSuspect() {
     var options = cursor.options();
-    boolean singly = start <= cursor.singlyUpTo && !cursor.singlyAfterFailure;
+    boolean singly = cursor.comesAlone() && !cursor.singlyAfterFailure;
     int expiries = Math.max(cursor.unanswered, singly ? 1 : 0);
     return (singly && !options.countsDeliveries())
         || LeaseExpiry.isSuspect(options, cursor.retries, expiries);

@@ -38,7 +38,8 @@ record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor 
   @Override
   public void load(RetryRow row) {
     cursor.unanswered = row.unanswered();
-    cursor.deliverSingly(row.singlyUpTo(), row.singlyAfterFailure());
+    cursor.singlyUpTo = row.singlyUpTo();
+    cursor.singlyAfterFailure = row.singlyAfterFailure();
     cursor.hasStoredRetry = true;
     boolean backsOff = row.retryAtMicros() > leases.microsAt(leases.nanoTime());
     if (backsOff) {

@@ -6,7 +6,7 @@
  * <p>A {@code SpanCursor} has the last completed offset ({@code committed}) and at most one {@code
  * Lease}, both in its row. {@code SpanOffer} chooses a pop's messages, {@code SpanAcks} decides
  * acknowledgements, and {@code SpanLeases} expires leases. A failed span comes again, at last one
- * message at a time, so that only the poison message becomes a dead letter. While a delay or a
+ * message in each pop, so that only the poison message becomes a dead letter. While a delay or a
  * backoff runs, the cursor is suspended.
  *
  * <p>A transaction here is an atomic request, and has nothing to do with a message's transaction

@@ -68,8 +68,8 @@ class AckRulesTest {
   }
 
   @Test
-  void whereDeliveriesCountAnotherMessageBeginsAnew() {
-    var spent = before(3, 3, true, true);
+  void theNextMessageGetsAllItsRetries() {
+    var spent = before(3, 3, true, false);
     assertEquals(0, decide(spent, 10, AckStatus.COMPLETED).retries());
     var next = decide(spent, 10, AckStatus.COMPLETED, 11, AckStatus.FAILED);
     assertEquals(new Decision(10, true, false, 1, -1, 11, AckStatus.FAILED), next);
@@ -105,9 +105,9 @@ class AckRulesTest {
   }
 
   @Test
-  void failuresAreForgottenWithTheWholeBatchOrWithWhatIsCompletedBeforeAGiveBack() {
+  void failuresAreForgottenOnceTheFirstMessageIsCompleted() {
     var failedTwice = before(2, 3, true, false);
-    assertEquals(2, decide(failedTwice, 13, AckStatus.COMPLETED).retries());
+    assertEquals(0, decide(failedTwice, 13, AckStatus.COMPLETED).retries());
     assertEquals(0, decide(failedTwice, 14, AckStatus.COMPLETED).retries());
     assertEquals(2, decide(failedTwice, 10, AckStatus.GIVE_BACK).retries());
     assertEquals(
