@@ -7,8 +7,8 @@ import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Refuses requests that use the unsupported options {@code from} and {@code where} of Queen MQ 2.x,
- * the queue whose API this broker implements. Both select messages, so ignoring them would deliver
+ * Refuses requests that use the unsupported options {@code from} and {@code where} of Queen MQ, the
+ * queue whose API this broker implements. Both select messages, so ignoring them would deliver
  * messages that the caller did not want. A null, false or empty value has no effect, and is
  * accepted.
  */
@@ -46,10 +46,13 @@ public final class MissingFeatures {
   }
 
   public static void refuse(Fields fields) {
-    for (var name : NAMES) {
-      if (fields.has(name) && hasEffect(fields.raw(name).text())) {
-        throw refusal(fields.place(name));
-      }
+    NAMES.forEach(name -> refuse(fields, name));
+  }
+
+  /** Refuses an option that only some calls lack, such as the {@code namespace} of a lock. */
+  public static void refuse(Fields fields, String name) {
+    if (fields.has(name) && hasEffect(fields.raw(name).text())) {
+      throw refusal(fields.place(name));
     }
   }
 
@@ -67,6 +70,6 @@ public final class MissingFeatures {
 
   private static HttpProblem refusal(String place) {
     return HttpProblem.badRequest(
-        place + " is an option of Queen MQ 2.x that a cell lacks; nothing was done");
+        place + " is an option of Queen MQ that a cell lacks; nothing was done");
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.broker.features.kv;
 
 import dev.queencell.broker.api.http.Fields;
+import dev.queencell.broker.api.http.MissingFeatures;
 import dev.queencell.broker.api.http.Refusal;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -28,6 +29,7 @@ record LockOperation(
 
   static LockOperation read(Fields fields) {
     KvReader.refuseTenant(fields);
+    MissingFeatures.refuse(fields, "namespace");
     var op = fields.text("op", NAME_BYTES_MAX);
     var name = text(fields, "name");
     if (name.contains("#")) {

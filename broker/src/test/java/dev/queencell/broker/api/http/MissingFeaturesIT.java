@@ -51,13 +51,14 @@ class MissingFeaturesIT extends StateCase {
           from where | fetch | {'entries':[{'queue':'q','offset':0,@}]}
           from where | partitions/changed | {'entries':[{'queue':'q',@}]}
           from where | kv | [{'op':'getPrefix','ns':'n','prefix':'p',@}]
+          namespace | locks | [{'op':'acquire','name':'l','ttlSeconds':60,@}]
           """)
   void anOptionThatACellLacksIsRefusedUnlessItAsksForNothing(
       String names, String path, String body) {
     for (var name : names.split(" ", -1)) {
       var refused = send(path, body, name, "{\"kind\":1}");
       assertEquals(400, refused.status(), refused.body());
-      assertTrue(refused.body().contains(name + " is an option of Queen MQ 2.x"), refused.body());
+      assertTrue(refused.body().contains(name + " is an option of Queen MQ"), refused.body());
       for (var nothing : List.of("null", "false", "\"\"", "[ ]", "{}")) {
         assertEquals(2, send(path, body, name, nothing).status() / 100, nothing);
       }
