@@ -35,6 +35,15 @@ public record ConfigureRoute(Engine engine) {
   /** Top-level keys that are not options, for a body that has its options at the top level. */
   private static final List<String> NO_OPTIONS = List.of("queue", "options", "mode", "replace");
 
+  /** The options that Queen MQ's clients send for a {@code create()} that names none. */
+  private static final JsonNode UNASKED =
+      Json.mapper()
+          .readTree(
+              """
+              {"leaseTime":300,"retryLimit":3,"priority":0,"delayedProcessing":0,"windowBuffer":0,
+               "maxSize":0,"retentionSeconds":0,"completedRetentionSeconds":0,"encryptionEnabled":false}
+              """);
+
   public void register(ApiRoutes routes) {
     routes.post(
         "/api/v1/configure", request -> configure(request, request.access(), request.utf8Json()));
@@ -55,6 +64,9 @@ public record ConfigureRoute(Engine engine) {
     var namespace = label(body, options, "namespace");
     var task = label(body, options, "task");
     var ignored = ignoredOptions(body, options);
+    if (!replace && options.equals(UNASKED)) {
+      options.removeAll();
+    }
     if (options.has("paused")) {
       ObjectNode pauser = Json.mapper().valueToTree(request.exchange.caller().shown());
       options.set("pauser", pauser.put("at", Times.text(Times.micros(Instant.now()))));

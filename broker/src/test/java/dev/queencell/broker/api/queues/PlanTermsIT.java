@@ -150,6 +150,32 @@ class PlanTermsIT extends SkippingBrokerCase {
   }
 
   @Test
+  void aBareCreateOfQueenMqsClientsSetsOnlyTheLabels() {
+    var create =
+        """
+        'namespace':'shop','options':{'leaseTime':300,'retryLimit':3,'priority':0,
+        'delayedProcessing':0,'windowBuffer':0,'maxSize':0,'retentionSeconds':0,
+        'completedRetentionSeconds':0,'encryptionEnabled':false}
+        """;
+    assertEquals("true 600", configured(create));
+    configured("'options':{'delivery':'jobs','maxSize':500}");
+    configured(create.replace("shop", "mall"));
+    assertEquals("mall 10 500", labelRetriesAndSize());
+
+    configured(create.replace("300", "30"));
+    assertEquals("shop 3 0", labelRetriesAndSize());
+
+    configured("'options':{'maxSize':500}");
+    configured(create.replace("false", "false,'ttl':0"));
+    assertEquals("shop 3 0", labelRetriesAndSize());
+  }
+
+  private String labelRetriesAndSize() {
+    var queue = client().getOk("resources/queues/q");
+    return fields(queue, "namespace") + " " + fields(queue.get("options"), "retryLimit", "maxSize");
+  }
+
+  @Test
   void theDefaultRemovesOnlyWhatEveryGroupHasCompleted() {
     client().pop("q", "consumerGroup=slow&subscriptionMode=all");
     push(60, "q", "p");
