@@ -33,6 +33,7 @@ public final class OptionsJson {
   /** Only {@code null} turns it off. */
   private static final String ENCRYPTION = "encryptionEnabled";
 
+  private static final String RETENTION = "retentionSeconds";
   private static final String RETENTION_ENABLED = "retentionEnabled";
   private static final String COMPLETED_RETENTION = "completedRetentionSeconds";
   private static final String DEFAULT_RETENTION = "defaultRetentionSeconds";
@@ -76,6 +77,13 @@ public final class OptionsJson {
     if (current != null && current.defaultRetentionSeconds() > 0) {
       resetToPlan(result, current, changes, replace);
     }
+    // SQS has one retention period, and a shorter ttl would still discard its messages.
+    if (current != null
+        && current.sqs() != null
+        && result.get(RETENTION).intValue() != current.retentionSeconds()
+        && !changes.has("ttl")) {
+      result.set("ttl", result.get(RETENTION));
+    }
     if (replace || changes.path("retryLimit").isNull() || changes.path("retryDelay").isNull()) {
       result.put("hasFormerRetries", false);
     }
@@ -115,7 +123,7 @@ public final class OptionsJson {
     boolean unchosen =
         enabled.isMissingNode()
             && completed.asInt(-1) == 0
-            && changes.path("retentionSeconds").asInt(-1) == 0;
+            && changes.path(RETENTION).asInt(-1) == 0;
     if (completed.isNull() || (replace && (unchosen || completed.isMissingNode()))) {
       result.put(COMPLETED_RETENTION, current.defaultRetentionSeconds());
     } else if (unchosen) {

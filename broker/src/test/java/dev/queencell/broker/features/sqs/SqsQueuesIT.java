@@ -162,6 +162,20 @@ class SqsQueuesIT extends SqsCase {
   }
 
   @Test
+  void aNewRetentionAlsoSetsTheTtlOfAnSqsQueueUnlessTheCallSendsOne() {
+    assertEquals(86_400, ttlAfter(Q, "'retentionSeconds':86400"));
+    assertEquals(70, ttlAfter(Q, "'retentionSeconds':600,'ttl':70"));
+    assertEquals(70, ttlAfter(Q, "'retentionSeconds':600"));
+    assertEquals(900, ttlAfter(Q, "'retentionSeconds':900"));
+    assertEquals(0, ttlAfter("native", "'retentionSeconds':900"));
+  }
+
+  private int ttlAfter(String queue, String options) {
+    var body = json("'queue':'%s','options':{%s}".formatted(queue, options)).toString();
+    return cell.api.as(sqs.tenant()).post("configure", body).json().at("/options/ttl").intValue();
+  }
+
+  @Test
   void queuesAreListedByPrefixAndInPages() {
     List.of("p2", "p1", "p3").forEach(name -> sqs.create(name, ""));
     var all = sqs.call("ListQueues", null, "'QueueNamePrefix':'p'");
