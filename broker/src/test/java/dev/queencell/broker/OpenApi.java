@@ -92,6 +92,12 @@ public final class OpenApi {
     var components = (ObjectNode) document.get("components").deepCopy();
     ((ObjectNode) components.get("schemas")).set("Answer", closed(ofResponse.deepCopy()));
     schema.set("components", components);
+    // A later release may add values, but this one must send only those that it lists.
+    for (var listing : schema.findParents("examples")) {
+      if (listing.path("description").asString("").contains("values so far")) {
+        ((ObjectNode) listing).set("enum", listing.get("examples"));
+      }
+    }
     return SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12)
         .getSchema(schema.toString());
   }

@@ -33,6 +33,7 @@ final class OpenApiViews {
   static ObjectNode ofBroker() {
     var document = read("openapi.json");
     suitGenerators(document);
+    openResponseEnums(document);
     var schemas = document.withObject("/components/schemas");
     schemas.set("QueueOptionChanges", optionChanges(schemas));
     document
@@ -80,8 +81,7 @@ final class OpenApiViews {
   private static void suitGenerators(JsonNode node) {
     if (node instanceof ObjectNode schema && (schema.has("type") || schema.has("enum"))) {
       if (schema.has("default")) {
-        var text = schema.path("description").asString("");
-        schema.put("description", (text + " (default: " + schema.remove("default") + ")").strip());
+        addToDescription(schema, "default: " + schema.remove("default"));
       }
       var type = schema.path("type");
       if ("object".equals((type.isArray() ? type.get(0) : type).stringValue(null))
@@ -90,6 +90,25 @@ final class OpenApiViews {
       }
     }
     node.forEach(OpenApiViews::suitGenerators);
+  }
+
+  /** Turns the enums of responses into examples, because generated clients throw on a new value. */
+  private static void openResponseEnums(ObjectNode document) {
+    var parts = Json.mapper().createArrayNode().addAll(document.findValues("responses"));
+    var pointers = new HashSet<String>();
+    collectReferences(document, parts, pointers);
+    pointers.forEach(pointer -> parts.add(document.at(pointer)));
+    for (var parent : parts.findParents("enum")) {
+      var schema = (ObjectNode) parent;
+      addToDescription(schema, "values so far: " + schema.get("enum"));
+      schema.set("examples", schema.remove("enum"));
+      schema.putIfAbsent("type", schema.stringNode("string"));
+    }
+  }
+
+  private static void addToDescription(ObjectNode schema, String note) {
+    var text = schema.path("description").asString("");
+    schema.put("description", (text + " (" + note + ")").strip());
   }
 
   /** The queue options as a request has them: each may be absent, or null to reset it. */

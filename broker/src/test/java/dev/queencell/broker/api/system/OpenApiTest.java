@@ -102,6 +102,25 @@ class OpenApiTest {
   }
 
   @Test
+  void noResponseHasAnEnumOnWhoseNewValuesAGeneratedClientWouldThrow() {
+    for (var query : List.of("", "?" + Route.TENANT_DOCUMENT)) {
+      var document = api.get("/openapi.json" + query).json();
+      document.findValues("responses").forEach(responses -> assertNoEnum(document, responses));
+      var status = document.at("/components/schemas/PushResult/properties/status");
+      assertTrue(status.get("description").asString().contains("\"buffered\""));
+      assertFalse(
+          document.at("/components/schemas/QueueOptionChanges").findValues("enum").isEmpty());
+    }
+  }
+
+  private static void assertNoEnum(JsonNode document, JsonNode part) {
+    assertEquals(List.of(), part.findParents("enum"));
+    for (var target : part.findValuesAsString("$ref")) {
+      assertNoEnum(document, document.at(target.substring(1)));
+    }
+  }
+
+  @Test
   void everyReferenceLeadsSomewhere() {
     checkReferences(openApi.document());
   }
