@@ -2,7 +2,6 @@
 
 import asyncio
 import sys
-from asyncio.tasks import _swap_current_task  # type: ignore[attr-defined]
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import cache
@@ -21,12 +20,14 @@ def _threads_are_greenlets() -> bool:
 
 
 def _swap_loops(greenlet: object) -> None:
+    # Private to asyncio, so only a process with greenlets may depend on it.
+    swap_current_task = asyncio.tasks._swap_current_task  # type: ignore[attr-defined]
     loop, task = _hidden[greenlet]
     shown = asyncio._get_running_loop()
-    _hidden[greenlet] = shown, _swap_current_task(shown, None) if shown else None
+    _hidden[greenlet] = shown, swap_current_task(shown, None) if shown else None
     asyncio._set_running_loop(loop)
     if loop:
-        _swap_current_task(loop, task)
+        swap_current_task(loop, task)
 
 
 @cache
