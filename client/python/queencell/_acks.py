@@ -1,14 +1,17 @@
-"""A worker's outgoing acknowledgements. Runs on the I/O loop."""
+"""A worker's outgoing acknowledgements."""
 
 import asyncio
+import json
 import math
 import traceback
+from collections import deque
 from collections.abc import Iterable, Mapping
 from pathlib import PurePath
 from typing import Any
 
-from ._errors import PermanentFailure, Postpone, QueenError, RetryLater
-from ._lease import Delivery
+from . import _io_loop
+from ._errors import PermanentFailure, Postpone, QueenError, RetryLater, postponement_in
+from ._lease import Delivery, Job
 from ._messages import encode
 from ._transport import Backoff, Transport, log
 
@@ -39,11 +42,31 @@ def postponed(delivery: Delivery, request: Postpone) -> Ack:
 
 
 def failed(delivery: Delivery, error: BaseException) -> Ack:
-    status = "dlq" if isinstance(error, PermanentFailure) else "failed"
+    status = "dlq" if isinstance(error, PermanentFailure) or error is delivery.incurable else "failed"
     ack = {**delivery.ids, "status": status, "error": describe(error), "retriesPerMessage": True}
     if isinstance(error, RetryLater):
         ack["retryDelay"] = math.ceil(retry_seconds(error) * 1000)
     return ack
+
+
+def outcome_of(delivery: Delivery, error: BaseException | None) -> Ack:
+    """The acknowledgement for what a handler has raised. A failure is logged."""
+    if error is None:
+        return completed(delivery)
+    if (postponement := postponement_in(error)) is not None:
+        return postponed(delivery, postponement)
+    ack = given_back(delivery) if delivery.job.lease_lost.is_set() else failed(delivery, error)
+    is_dead = ack["status"] == "dlq" or (ack["status"] == "failed" and delivery.job.last_attempt)
+    log_failure(delivery.job, error, is_dead and not delivery.committed)
+    return ack
+
+
+def log_failure(job: Job[Any], error: BaseException, is_dead: bool) -> None:
+    """Error trackers ignore warnings, and a job that will be retried needs nobody's attention."""
+    if is_dead:
+        log.error("job %s of queue %s failed and becomes a dead letter", job.transaction_id, job.queue, exc_info=error)
+    else:
+        log.warning("job %s of queue %s failed", job.transaction_id, job.queue, exc_info=error)
 
 
 def retry_seconds(error: RetryLater | Postpone) -> float:
@@ -87,28 +110,42 @@ def log_refused(results: Iterable[Mapping[str, Any]]) -> None:
 
 
 class Acks:
-    """Holds acknowledgements for the next pop, and sends them alone if no pop leaves soon."""
+    """Holds acknowledgements for the next pop, and sends them alone if no pop leaves soon.
+
+    Any thread may call `add` and `hurry`. The rest runs on the I/O loop.
+    """
 
     def __init__(self, transport: Transport, group: str | None, lease_seconds: int) -> None:
+        self.pause_seconds = 0.0
+        """The worker's pause between pops, which acknowledgements outwait."""
+        self.is_long_polling = False
         self._transport = transport
-        self._group = group
+        self._group = encode(group)
         self._lease_seconds = lease_seconds
-        self._waiting: list[Ack] = []
+        self._loop = _io_loop.loop()
+        self._waiting: deque[bytes] = deque()
+        self._is_lingering = False
         self._linger: asyncio.TimerHandle | None = None
         self._requests: set[asyncio.Task[None]] = set()
 
-    def add(self, acks: list[Ack], pause_seconds: float) -> None:
-        """The acknowledgements of one call leave in one request. They outwait the pause between pops."""
-        self._waiting += acks
-        if acks and not self._linger:
-            # The lease of a finished job is not renewed.
-            seconds = LINGER_SECONDS + min(2 * pause_seconds, self._lease_seconds / 4)
-            self._linger = asyncio.get_running_loop().call_later(seconds, self._send_waiting)
+    def add(self, acks: list[Ack], frees_backlog: bool) -> None:
+        """The acknowledgements of one call leave in one request."""
+        if not acks:
+            return
+        self._waiting.append(encode(acks)[1:-1])
+        if frees_backlog and self.is_long_polling and not self.pause_seconds:
+            self.hurry()  # The long poll may be waiting for the next jobs of their partition.
+        elif not self._is_lingering:
+            self._is_lingering = True
+            self._loop.call_soon_threadsafe(self._start_linger)
 
-    def take_for_pop(self) -> dict[str, Any] | None:
-        return self._take() if self._waiting and len(encode(self._waiting)) <= POP_BODY_BYTES_MAX else None
+    def hurry(self) -> None:
+        self._loop.call_soon_threadsafe(self._send_waiting)
 
-    def send(self, body: dict[str, Any], *, repeated: bool) -> None:
+    def take_for_pop(self) -> bytes | None:
+        return self._take(POP_BODY_BYTES_MAX)
+
+    def send(self, body: bytes, *, repeated: bool) -> None:
         request = asyncio.create_task(self._send(body, repeated))
         self._requests.add(request)
         request.add_done_callback(self._requests.discard)
@@ -120,26 +157,44 @@ class Acks:
             await asyncio.wait(self._requests)
 
     def abandon(self) -> None:
-        self._take()
+        self._take(math.inf)
         for request in self._requests:
             request.cancel()
 
-    def _take(self) -> dict[str, Any]:
+    def _start_linger(self) -> None:
+        if not self._linger and self._is_lingering:
+            # The lease of a finished job is not renewed.
+            seconds = LINGER_SECONDS + min(2 * self.pause_seconds, self._lease_seconds / 4)
+            self._linger = self._loop.call_later(seconds, self._send_waiting)
+
+    def _take(self, bytes_max: float) -> bytes | None:
+        """The body of a request. What does not fit keeps its timer."""
+        taken = []
+        while self._waiting and (bytes_max := bytes_max - len(self._waiting[0]) - 1) >= 0:
+            taken.append(self._waiting.popleft())
+        if bytes_max >= 0:
+            self._end_linger()
+        return b'{"consumerGroup":%b,"acknowledgments":[%b]}' % (self._group, b",".join(taken)) if taken else None
+
+    def _end_linger(self) -> None:
         if self._linger:
             self._linger.cancel()
-        acks, self._waiting, self._linger = self._waiting, [], None
-        return {"consumerGroup": self._group, "acknowledgments": acks}
+        self._linger, self._is_lingering = None, False
+        if self._waiting:  # Another thread has just added them, and has relied on that timer.
+            self._is_lingering = True
+            self._start_linger()
 
     def _send_waiting(self) -> None:
-        if self._waiting:
-            self.send(self._take(), repeated=False)
+        if body := self._take(math.inf):
+            self.send(body, repeated=False)
 
-    async def _send(self, body: dict[str, Any], repeated: bool) -> None:
+    async def _send(self, body: bytes, repeated: bool) -> None:
         backoff = Backoff(self._lease_seconds)
         try:
             results = await self._transport.request("POST", "ack/batch", body, backoff=backoff)
         except QueenError as error:
-            log.warning("could not acknowledge %d jobs, which may run again: %s", len(body["acknowledgments"]), error)
+            count = len(json.loads(body)["acknowledgments"])
+            log.warning("could not acknowledge %d jobs, which may run again: %s", count, error)
             return
         # The cell also refuses an acknowledgement that an earlier attempt has carried out.
         if not repeated and not backoff.in_doubt:

@@ -1,12 +1,12 @@
 """The calls that `Queen` and `AsyncQueen` share. Runs on the I/O loop, with the caller's context variables."""
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Coroutine, Mapping, Sequence
 from datetime import datetime
 from typing import Any
 
 from ._acks import completed
-from ._errors import Forbidden, LeaseLost, NotFound, error_of
+from ._errors import Forbidden, InvalidRequest, LeaseLost, NotFound, PayloadTooLarge, QueenError, error_of
 from ._job_state import JobState, job_path, job_state_of
 from ._lease import Delivery, Job
 from ._messages import Message, Receipt, encode, push_item
@@ -22,6 +22,10 @@ from ._worker import Worker
 KvOperations = Sequence[Mapping[str, Any]]
 # A program that runs without these would break its order or its limits, or store its secrets in the clear.
 ESSENTIAL_OPTIONS = frozenset({"delivery", "partitionConcurrency", "encryptionEnabled"})
+CURES: Mapping[type[QueenError], str] = {
+    InvalidRequest: "correct its follow-ups or key-value operations",
+    PayloadTooLarge: "shrink its follow-ups, or send them in pages with send_many, with fixed transaction ids",
+}
 
 
 class Calls:
@@ -33,7 +37,7 @@ class Calls:
 
     def is_healthy(self) -> bool:
         """Any thread may call this."""
-        return not any(worker.handlers.all_hang for worker in self.workers.copy())
+        return not any(worker.handlers.overdue.all_hang for worker in self.workers.copy())
 
     async def send(self, entries: list[Entry], timeout_seconds: float | None) -> list[Receipt]:
         return await self._producer.send(entries, timeout_seconds)
@@ -104,8 +108,13 @@ class Calls:
     async def remove_target(self, queue: str) -> None:
         await self.transport.request("DELETE", target_path(queue))
 
-    async def complete(self, job: Job[Any], results: Sequence[Message], kv: KvOperations) -> None:
-        delivery = job._delivery
+    def complete(self, job: Job[Any], results: Sequence[Message], kv: KvOperations) -> Coroutine[Any, Any, None]:
+        """Runs on the caller's thread, so that the worker knows of the call even if the handler returns at once."""
+        if job._delivery:
+            job._delivery.is_completing = True
+        return self._complete(job._delivery, results, kv)
+
+    async def _complete(self, delivery: Delivery | None, results: Sequence[Message], kv: KvOperations) -> None:
         if delivery is None or delivery.settling:
             raise ValueError("a job can be completed once, and only while a worker's handler runs it")
         ack = {"type": "ack", "consumerGroup": delivery.group, **completed(delivery)}
@@ -115,6 +124,9 @@ class Calls:
         delivery.transaction = asyncio.create_task(self._commit(delivery, body))
         try:
             await delivery.transaction
+        except QueenError as error:
+            _note_if_incurable(delivery, error)
+            raise
         finally:
             delivery.transaction = None
 
@@ -135,6 +147,13 @@ class Calls:
         if isinstance(error, LeaseLost):
             delivery.job.lease_lost.set()
         raise error
+
+
+def _note_if_incurable(delivery: Delivery, error: QueenError) -> None:
+    """The proxy's `invalid_request` is about the HTTP request, such as a body that was cut short."""
+    if (cure := CURES.get(type(error))) and error.code != "invalid_request" and not error.in_doubt:
+        error.args = (f"{error}; no retry can complete this job: {cure}",)
+        delivery.incurable = error
 
 
 def _follow_up(message: Message) -> dict[str, Any]:

@@ -9,13 +9,14 @@ from typing import Any, Self, Unpack
 
 from ._calls import Calls, KvOperations
 from ._greenlets import private_loop
+from ._handler_calls import Handler
 from ._io_loop import run, run_blocking
 from ._job_state import JobState
 from ._lease import Job
 from ._messages import Encoder, Message, Receipt, SendOptions
 from ._options import QueueOptions, ScheduleOptions, TargetOptions, TimerOptions, WorkOptions
 from ._producer import prepare
-from ._runner import Handler, work
+from ._runner import work
 from ._targets import Target
 from ._timers import Timer
 from ._transport import Transport
@@ -165,11 +166,15 @@ class Queen(_Client):
         A queue whose `delivery` nobody has chosen becomes `jobs`: the jobs of a named partition run in order, and all
         others side by side.
 
-        For each idle handler, a pop takes one partition that keeps order, or one other job. In a `span` queue
-        a partition's batch is acknowledged at once, so up to `batch` jobs run again after a crash; `attempt` counts
-        deliveries of the batch, and jobs that use `complete` share its retry count. A job whose lease has expired twice
-        in a row may have crashed its workers, and runs alone: the worker waits up to one lease time for running jobs,
-        and pops no others for up to five.
+        For each idle handler, a pop takes one partition that keeps order, or one other job. From a backlog of quick
+        jobs, the worker also prefetches about 20 ms of work for each handler, and gives back what has waited 100 ms.
+        After a crash, those jobs wait for their lease, and the last few that had ended run again.
+
+        In a `span` queue a partition's batch is acknowledged at once, so up to `batch` jobs run again after a crash;
+        `attempt` counts deliveries of the batch, and jobs that use `complete` share its retry count.
+
+        A job whose lease has expired twice in a row may have crashed its workers, and runs alone: the worker waits up
+        to one lease time for running jobs, and pops no others for up to five. A process runs one such job at a time.
 
         When a lease is lost, `job.lease_lost` is set for every job of its pop. The handler should then raise, which
         uses up no retry. If it returns, the job is completed provided its lease is still valid.
@@ -197,6 +202,9 @@ class Queen(_Client):
         Needs the scope `produce`. The request is never split, and is retried if its response is lost. The outcome can
         remain `in_doubt` if the library generated none of the results' ids, or if a key-value operation is conditional.
         Let that error propagate: either the transaction has committed, or the job will run again.
+
+        A refusal that each retry would get too, as for more results than the plan's burst, makes the job a dead letter
+        at once, unless the handler catches it.
 
         As with `send`, the results carry the caller's trace context, and one whose id is stored already is left out.
 

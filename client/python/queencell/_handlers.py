@@ -1,88 +1,236 @@
-"""A worker's running handlers. Runs on the I/O loop.
+"""Hands a worker's lanes to its handlers.
 
-A handler can't be forced to end. One that outlasts its time limit is overdue: its job has failed, but it still
-holds the application's threads and connections. So only `max_overdue` of them stop counting towards `concurrency`.
+A handler that has completed a job takes the next one itself, in `_end`, so a backlog costs no thread switch for each
+job. All else runs on the I/O loop. One lock guards the lanes, the buffer and the prefetch; no code of the application,
+such as a log handler, runs under it.
 """
 
 import asyncio
-from collections.abc import Callable, Coroutine
-from typing import Any
+import os
+import sys
+import threading
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from typing import NamedTuple
 
-from ._lease import Delivery, Job
+from . import _io_loop
+from ._acks import Ack, Acks, completed, failed, given_back, outcome_of
+from ._handler_calls import Handler, HandlerCalls
+from ._job_buffer import JobBuffer
+from ._lane import Lane
+from ._lease import Delivery
 from ._options import WorkOptions
-from ._transport import log
+from ._overdue import Overdue
+from ._payloads import UndecodablePayload
+from ._prefetch import POP_JOBS_MAX, Prefetch
 
-# An overdue handler gets this long to react to its signal before it counts as hung.
-HANG_SECONDS = 3
-ALARM_INTERVAL_SECONDS = 60
 
-# Returns what the handler raised. A cancellation is passed on to the handler, and ends the call only with it.
-Invoke = Callable[[Job[Any]], Coroutine[Any, Any, BaseException | None]]
-Call = asyncio.Task[BaseException | None]
-# Done when the next job of a handler's partition may start.
-Hold = asyncio.Future[None]
+class Room(NamedTuple):
+    """What the next pop may ask for."""
+
+    idle: int
+    wanted: int
+    jobs_max: int
 
 
 class Handlers:
-    def __init__(self, queue: str, invoke: Invoke, options: WorkOptions, on_free_place: Callable[[], None]) -> None:
-        self.all_hang = False
-        self._queue = queue
-        self._invoke = invoke
-        concurrency = options.get("concurrency", 1)
-        self._max_overdue = options.get("max_overdue", concurrency)
-        self._running_max = concurrency + self._max_overdue
-        self._hold_seconds = options.get("timeout_seconds") if self._max_overdue else None
-        self._on_free_place = on_free_place
-        self._holds: dict[Call, tuple[Delivery, Hold]] = {}
-        self._overdue: set[Call] = set()
-        self._alarm: asyncio.TimerHandle | None = None
+    def __init__(self, queue: str, handler: Handler, options: WorkOptions, acks: Acks) -> None:
+        self.fatal: BaseException | None = None
+        self._acks = acks
+        self._concurrency = options.get("concurrency", 1)
+        self._jobs_left = options.get("max_jobs", sys.maxsize)
+        self._stop_requested = options["stop"]
+        self._stopped = False
+        self._pid = os.getpid()
+        self._loop = _io_loop.loop()
+        self._lock = threading.Lock()
+        self._running: dict[Delivery, Lane] = {}
+        self._buffer = JobBuffer()
+        self._buffer_timer: asyncio.TimerHandle | None = None
+        self._prefetch = Prefetch(self._concurrency, options.get("batch"))
+        self._pop_awaits_room = False
+        self._changed = asyncio.Event()
+        self.overdue = Overdue(queue, options, self._changed.set)
+        self._calls = HandlerCalls(handler, options, self._end, lambda: len(self._running) + len(self.overdue))
 
-    @property
-    def lost_places(self) -> int:
-        return max(0, len(self._overdue) - self._max_overdue)
+    async def until(self, condition: Callable[[], object], seconds: float | None = None) -> None:
+        """The condition is checked again when a handler becomes idle, a pop gets room, and at a stop."""
+        with suppress(TimeoutError):
+            async with asyncio.timeout(seconds):
+                while not condition():
+                    self._changed.clear()
+                    await self._changed.wait()
 
-    async def run(self, delivery: Delivery) -> BaseException | None:
-        """Returns what the handler raised. A cancellation makes the handler overdue."""
-        loop = asyncio.get_running_loop()
-        call = asyncio.create_task(self._invoke(delivery.job))
-        self._holds[call] = delivery, loop.create_future()
-        call.add_done_callback(self._end)
+    def is_stopping(self) -> bool:
+        return self._stopped or self._jobs_left == 0 or self._stop_requested.is_set()
+
+    def running(self) -> list[Delivery]:
+        with self._lock:
+            return list(self._running)
+
+    def is_empty(self) -> bool:
+        with self._lock:
+            return not (self._running or self._buffer.jobs)
+
+    def stragglers(self) -> set[str]:
+        """The partitions that keep order, and are held up by a handler that has lost its job."""
+        lost = [each for each in (*self.running(), *self.overdue.holding) if each.job.lease_lost.is_set()]
+        return {each.ids["partitionId"] for each in lost if each.mode != "shared"}
+
+    def idle(self) -> int:
+        with self._lock:
+            return self._idle()
+
+    def room(self) -> Room | None:
+        with self._lock:
+            room = self._room()
+            self._pop_awaits_room = room is None
+            return room
+
+    def popped(self, asked: int, got: int, size_bytes: int, allowed: bool) -> None:
+        with self._lock:
+            self._prefetch.popped(asked, got, size_bytes, allowed)
+
+    def add(self, lanes: list[Lane], *, may_wait: bool) -> None:
+        """The lanes beyond the idle handlers are buffered if they `may_wait`, and are otherwise given back."""
+        with self._lock:
+            now, count = time.monotonic(), len(lanes) if may_wait else self._idle()
+            self._buffer.add(lanes[:count], now)
+            deliveries = list(iter(lambda: self._begin_buffered(now), None))
+        for each in deliveries:
+            self._start(each)
+        self.give_back(lanes[count:])
+        if not self._buffer_timer:
+            self._watch_buffer()
+
+    def give_back(self, lanes: list[Lane]) -> None:
+        with self._lock:
+            for lane in lanes:
+                lane.give_back()
+
+    def return_buffer(self) -> None:
+        with self._lock:
+            self._return_buffer()
+        self._changed.set()
+
+    def stop(self, fatal: BaseException | None = None) -> None:
+        self.fatal = self.fatal or fatal
+        self._stopped = True
+        self.return_buffer()
+
+    def close(self) -> None:
+        self.stop()
+        self.overdue.clear_alarm()
+        self._calls.close()
+
+    def give_up(self, delivery: Delivery, error: TimeoutError | None) -> bool:
+        """Fails a job or gives it back, and makes its handler overdue. Returns false if the job has ended."""
+        ack = failed(delivery, error) if error else given_back(delivery)
+        with self._lock:
+            if delivery not in self._running:
+                return False
+            delivery.is_overdue = True
+            delivery.job.lease_lost.set()
+            self.overdue.add(delivery)
+            following = self._finish(delivery, ack)
+        self._calls.cancel(delivery)
+        self._start(following)
+        return True
+
+    def _end(self, delivery: Delivery, error: BaseException | None, can_go_on: bool) -> Delivery | None:
+        """Runs where the handler ran."""
+        if os.getpid() != self._pid:  # A forked process must not run the jobs of its parent.
+            return None
+        if can_go_on and error is None and (delivery.committed or not delivery.is_completing):
+            with self._lock:
+                if not delivery.is_overdue:
+                    return self._finish(delivery, completed(delivery))
+        asyncio.run_coroutine_threadsafe(self._end_on_io_loop(delivery, error), self._loop)
+        return None
+
+    async def _end_on_io_loop(self, delivery: Delivery, error: BaseException | None) -> None:
+        if error is None:
+            # If the handler did not await `complete`, an acknowledgement could overtake it and lose its results.
+            error = await delivery.transaction_error()
+        if delivery.is_overdue:
+            self.overdue.remove(delivery)
+            self.add([], may_wait=True)  # Its place may be free for a buffered lane.
+            return
         try:
-            return await asyncio.shield(call)
-        finally:
-            if call.cancel():
-                self._overdue.add(call)
-                if self._hold_seconds:
-                    loop.call_later(self._hold_seconds, self._release_partition, call)
-                if len(self._overdue) == self._running_max:
-                    self._alarm = loop.call_later(HANG_SECONDS, self._raise_alarm)
+            ack = outcome_of(delivery, error)
+        except BaseException as cause:  # The application's log handler has raised it.
+            self.stop(cause)
+            ack = given_back(delivery)
+        self._settle(delivery, ack)
 
-    def stragglers(self) -> dict[str, Hold]:
-        """By partition id: the handlers that have lost their job, and still hold up a partition that keeps order."""
-        return {
-            each.ids["partitionId"]: hold
-            for each, hold in self._holds.values()
-            if each.mode != "shared" and each.job.lease_lost.is_set()
-        }
+    def _settle(self, delivery: Delivery, ack: Ack) -> None:
+        with self._lock:
+            following = self._finish(delivery, ack)
+        self._start(following)
 
-    def clear_alarm(self) -> None:
-        self.all_hang = False
-        if self._alarm:
-            self._alarm.cancel()
+    def _start(self, delivery: Delivery | None) -> None:
+        if delivery is None:
+            return
+        try:
+            self._calls.start(delivery)
+        except RuntimeError as cause:  # No handler can start, as after the end of the main thread.
+            self.stop(cause)
+            self._settle(delivery, given_back(delivery))
 
-    def _raise_alarm(self) -> None:
-        self.all_hang = True
-        text = "all %d handlers of queue %s hang beyond their time limit, so this worker takes no jobs; restart it"
-        log.error(text, self._running_max, self._queue)
-        self._alarm = asyncio.get_running_loop().call_later(ALARM_INTERVAL_SECONDS, self._raise_alarm)
+    def _watch_buffer(self) -> None:
+        with self._lock:
+            seconds, jobs = self._buffer.expires_at - time.monotonic(), self._buffer.jobs
+        self._buffer_timer = self._loop.call_later(seconds, self._watch_buffer) if jobs and seconds > 0 else None
+        if seconds <= 0:
+            self.return_buffer()
 
-    def _release_partition(self, call: Call) -> None:
-        if call in self._holds:
-            self._holds.pop(call)[1].set_result(None)
+    # The methods below need the lock.
 
-    def _end(self, call: Call) -> None:
-        self._release_partition(call)
-        if call in self._overdue:
-            self._overdue.remove(call)
-            self.clear_alarm()
-            self._on_free_place()
+    def _idle(self) -> int:
+        return max(0, self._concurrency - len(self._running) - self.overdue.lost_places)
+
+    def _room(self) -> Room | None:
+        """With an empty buffer, a pop waits for an idle handler, so that it carries the last acknowledgement."""
+        idle, limit, buffered = self._idle(), self._prefetch.limit, self._buffer.jobs
+        if not (self._prefetch.has_backlog and buffered <= limit / 2 if buffered else idle):
+            return None
+        held = buffered + sum(len(lane.waiting) for lane in self._running.values())
+        jobs_max = self._jobs_left - held
+        wanted = min(max(idle, min(POP_JOBS_MAX, idle + limit - held)), jobs_max)
+        return Room(idle, wanted, jobs_max) if wanted > 0 else None
+
+    def _finish(self, delivery: Delivery, ack: Ack) -> Delivery | None:
+        """Returns the job that takes the place of this one."""
+        lane, now = self._running.pop(delivery), time.monotonic()
+        self._prefetch.job_ended(now - delivery.started_at)
+        lane.record(delivery, ack)
+        following = self._begin(lane, now) or self._begin_buffered(now)
+        if not following or delivery.job.lease_lost.is_set() or (self._pop_awaits_room and self._room()):
+            self._pop_awaits_room = False
+            self._loop.call_soon_threadsafe(self._changed.set)
+        return following
+
+    def _begin_buffered(self, now: float) -> Delivery | None:
+        if self._buffer.expires_at <= now:  # A handler that holds the GIL keeps the timer from firing.
+            self._return_buffer()
+        while self._buffer.jobs and self._idle():
+            if delivery := self._begin(self._buffer.take(), now):
+                return delivery
+        return None
+
+    def _begin(self, lane: Lane, now: float) -> Delivery | None:
+        if lane.waiting and self.is_stopping():
+            lane.give_back()
+        if delivery := lane.take():
+            delivery.started_at = now
+            self._running[delivery] = lane
+            self._jobs_left -= not isinstance(delivery.job.data, UndecodablePayload)
+        return delivery
+
+    def _return_buffer(self) -> None:
+        self._prefetch.reset()
+        if lanes := self._buffer.take_all():
+            for lane in lanes:
+                lane.give_back()
+            self._acks.hurry()

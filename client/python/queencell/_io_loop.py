@@ -73,13 +73,17 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(before=_starting.acquire, after_in_parent=_starting.release, after_in_child=_reset_in_child)
 
 
-def submit[T](call: Coroutine[Any, Any, T]) -> Future[T]:
+def loop() -> asyncio.AbstractEventLoop:
     with _starting:
-        loop = _loop()
-    if sys.is_finalizing() or asyncio._get_running_loop() is loop:
+        return _loop()
+
+
+def submit[T](call: Coroutine[Any, Any, T]) -> Future[T]:
+    io_loop = loop()
+    if sys.is_finalizing() or asyncio._get_running_loop() is io_loop:
         call.close()
         raise RuntimeError("a call can't run inside the library's own logging or encoding, or after Python has ended")
-    future = asyncio.run_coroutine_threadsafe(call, loop)
+    future = asyncio.run_coroutine_threadsafe(call, io_loop)
     _unfinished.add(future)
     future.add_done_callback(_unfinished.discard)
     return future

@@ -59,9 +59,16 @@ class Delivery:
         """The job may have killed its last worker."""
         self.worker_stopping = worker_stopping
         """Set together with `job.stopping`, which can't be awaited."""
-        self.time_limit: asyncio.Timeout | None = None
-        """While the worker waits for the handler."""
+        self.started_at = 0.0
+        self._paused_at: float | None = None
+        self._paused_seconds = 0.0
+        self.is_overdue = False
+        """The worker no longer waits for the handler."""
         self.acknowledged = False
+        self.is_completing = False
+        """The handler has called `complete`, though the call may not have reached the I/O loop yet."""
+        self.incurable: QueenError | None = None
+        """A refusal of `complete` that each retry of the job would get too."""
         self.transaction: asyncio.Task[None] | None = None
         """The transaction of `complete`, while it waits for its turn or is under way."""
         self.committed = False
@@ -79,20 +86,18 @@ class Delivery:
         await asyncio.wait([transaction])
         return asyncio.CancelledError() if transaction.cancelled() else transaction.exception()
 
+    def seconds_run(self) -> float:
+        """What counts towards the time limit."""
+        return (self._paused_at or time.monotonic()) - self.started_at - self._paused_seconds
+
     @contextmanager
     def time_limit_paused(self) -> Iterator[None]:
-        limit, loop = self.time_limit, asyncio.get_running_loop()
-        if limit is None or limit.expired() or (deadline := limit.when()) is None:
-            yield
-            return
-        seconds_left = deadline - loop.time()
-        limit.reschedule(None)
+        self._paused_at = paused_at = time.monotonic()
         try:
             yield
         finally:
-            # The time limit of a stop may have ended the job meanwhile.
-            if self.time_limit and limit.when() is None:
-                limit.reschedule(loop.time() + seconds_left)
+            self._paused_seconds += time.monotonic() - paused_at
+            self._paused_at = None
 
 
 class Lease:
@@ -101,12 +106,22 @@ class Lease:
     def __init__(self, transport: Transport, deliveries: list[Delivery], seconds: int, popped_at: float) -> None:
         self._transport = transport
         self._deliveries = deliveries
+        self._unsettled = len(deliveries)
         self._seconds = seconds
+        self._loop = asyncio.get_running_loop()
         # The lease began before the response arrived. A long poll hides by how much, so allow a third.
         self._expire_from(max(popped_at, time.monotonic() - seconds / 3))
         self._renewal = asyncio.create_task(self._renew())
 
-    def close(self) -> None:
+    def release(self, deliveries: list[Delivery]) -> None:
+        """Their acknowledgements may leave now. Any thread may call this, one at a time."""
+        for each in deliveries:
+            each.acknowledged = True
+        self._unsettled -= len(deliveries)
+        if self._unsettled == 0:
+            self._loop.call_soon_threadsafe(self._close)
+
+    def _close(self) -> None:
         self._renewal.cancel()
         self._expiry.cancel()
 
@@ -115,7 +130,7 @@ class Lease:
 
     def _expire_from(self, start: float) -> None:
         self._deadline = start + self._seconds
-        self._expiry = asyncio.get_running_loop().call_later(self._deadline - time.monotonic(), self._lose)
+        self._expiry = self._loop.call_later(self._deadline - time.monotonic(), self._lose)
 
     def _lose(self) -> None:
         jobs = [each.job for each in self._deliveries if not each.settling and not each.job.lease_lost.is_set()]

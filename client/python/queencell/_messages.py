@@ -54,7 +54,13 @@ def push_item(message: Message) -> dict[str, Any]:
     return {"queue": message.queue, "payload": message.data, **given}
 
 
+def _json_encoder(encoder: Encoder | None) -> json.JSONEncoder:
+    return json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=encoder)
+
+
+_PLAIN = _json_encoder(None)
+
+
 def encode(value: Any, encoder: Encoder | None = None) -> bytes:
     # backslashreplace writes a lone surrogate as its JSON escape.
-    text = json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=encoder)
-    return text.encode(errors="backslashreplace")
+    return (_json_encoder(encoder) if encoder else _PLAIN).encode(value).encode(errors="backslashreplace")

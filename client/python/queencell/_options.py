@@ -92,7 +92,10 @@ class WorkOptions(TypedDict, total=False):
     lease_seconds: int
     """How soon the jobs of a dead worker are delivered again; 60 by default."""
     batch: int
-    """Where jobs keep order: how many jobs one pop may take; 10 by default, and one for each idle handler."""
+    """Where jobs keep order, a pop takes this many jobs, 10 by default, or one for each idle handler.
+
+    If it is set, fewer than this many are prefetched, so 1 turns prefetching off.
+    """
     max_jobs: int
     """Return after so many calls of the handler."""
     until_empty: bool

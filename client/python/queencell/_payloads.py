@@ -18,7 +18,7 @@ def decode_payload(text: bytes) -> Any:
     try:
         return json.loads(text)
     except (ValueError, RecursionError) as cause:
-        return UndecodablePayload(str(cause))
+        return UndecodablePayload(f"the payload can't be decoded: {cause}")
 
 
 def decode_pop(response: bytes) -> Any:

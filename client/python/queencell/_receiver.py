@@ -11,14 +11,13 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any, NamedTuple
 from urllib.parse import unquote
 
-from ._acks import describe, retry_seconds
+from ._acks import describe, log_failure, retry_seconds
 from ._errors import PermanentFailure, RetryLater, postponement_in
+from ._handler_calls import Handler, checked_handler, checked_result
 from ._lease import Job
 from ._payloads import UndecodablePayload, decode_payload
 from ._responses import error_in
-from ._runner import Handler, checked_handler, checked_result
 from ._targets import SECRET_VARIABLE, secrets_of
-from ._transport import log
 
 CLOCK_TOLERANCE_SECONDS = 300
 HEADER_PREFIX = "queen-header-"
@@ -153,7 +152,7 @@ def _reply(job: Job[Any], error: Exception | None) -> Reply:
         return Reply("", 204, {})
     if (postponement := postponement_in(error)) is not None:
         return Reply("", 500, {"queen-postpone": str(math.ceil(retry_seconds(postponement)))})
-    log.warning("job %s of queue %s failed", job.transaction_id, job.queue, exc_info=error)
+    log_failure(job, error, isinstance(error, PermanentFailure) or job.last_attempt)
     if isinstance(error, PermanentFailure):
         return Reply(describe(error), 422, {**TEXT, "webhook-delivery": "abort-message"})
     delay = {"queen-retry-after": str(math.ceil(retry_seconds(error)))} if isinstance(error, RetryLater) else {}

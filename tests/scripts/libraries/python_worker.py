@@ -1,0 +1,160 @@
+"""The Python worker beyond the shared scenarios: prefetching, its threads, suspects and dead letters."""
+
+import asyncio
+import contextvars
+import threading
+import unittest
+
+from queencell import AsyncQueen, InvalidRequest, Message, PayloadTooLarge, PermanentFailure, Queen
+from queencell._prefetch import BYTES_MAX, JOBS_MAX, Prefetch
+
+from cell import Relay, Tenant, eventually
+
+
+def after_full_pops(job_seconds, handlers=1, batch=None, job_bytes=100):
+    prefetch = Prefetch(handlers, batch)
+    prefetch.job_ended(job_seconds)
+    for _ in range(20):
+        prefetch.popped(10, 10, 10 * job_bytes, True)
+    return prefetch
+
+
+class Limit(unittest.TestCase):
+    def test_it_is_twenty_milliseconds_of_work_for_each_handler(self):
+        cases = [(0.003, 1), (0.003, 8), (0.021, 1), (0.045, 64)]
+        self.assertEqual([after_full_pops(*each).limit for each in cases], [6, 53, 0, 28])
+
+    def test_it_is_bounded_in_jobs_in_bytes_and_by_the_batch(self):
+        cases = [{}, {"job_bytes": BYTES_MAX // 4}, {"batch": 5}, {"batch": 1}]
+        self.assertEqual([after_full_pops(0, **each).limit for each in cases], [JOBS_MAX, 4, 4, 0])
+
+    def test_it_starts_at_none_and_grows_only_after_full_pops_that_allow_it(self):
+        prefetch, limits = Prefetch(1, None), []
+        prefetch.popped(1, 1, 100, True)
+        self.assertEqual(prefetch.limit, 0)
+        prefetch.job_ended(0)
+        for asked, got, allowed in [(2, 2, True), (3, 3, True), (5, 3, True), (4, 4, False), (1, 1, True)]:
+            prefetch.popped(asked, got, 100, allowed)
+            limits.append(prefetch.limit)
+        self.assertEqual(limits, [2, 4, 3, 0, 1])
+
+    def test_it_follows_the_recent_jobs(self):
+        prefetch = after_full_pops(3600)
+        for _ in range(20_000):
+            prefetch.job_ended(0)
+        self.assertEqual(prefetch.limit, JOBS_MAX)
+        for _ in range(200):
+            prefetch.job_ended(0.1)
+        self.assertEqual(prefetch.limit, 0)
+
+
+class Work(unittest.TestCase):
+    def setUp(self):
+        self.tenant, self.relay = Tenant(), Relay()
+        self.queen = self.enterContext(Queen(self.relay.url, self.tenant.key))
+
+    def pops(self):
+        responses = (each.response for each in self.relay.requests if "/pop/" in each.line)
+        return [[job["data"] for job in each.json()["messages"]] for each in responses if each.status_code == 200]
+
+    def test_nothing_is_prefetched_beyond_max_jobs_or_with_a_batch_of_one(self):
+        self.tenant.push(*range(30))
+        self.queen.work("jobs", id, max_jobs=5, batch=1)
+        self.assertEqual(self.pops(), [[each] for each in range(5)])
+        self.queen.work("jobs", id, max_jobs=10)
+        self.assertEqual({job for pop in self.pops() for job in pop}, set(range(15)))
+
+    def test_prefetched_jobs_leave_a_worker_whose_handler_is_held_up(self):
+        def handle(job):
+            if not taken and any(job.data in pop[:-1] for pop in self.pops()):
+                eventually(lambda: take_over() or job.data + 1 in taken, "the next job is given back")
+                attempts.append(taken[job.data + 1])
+
+        def take_over():
+            jobs = self.tenant.call("pop/queue/jobs?batch=100&autoAck=true")["messages"]
+            taken.update({job["data"]: job["deliveryAttempt"] for job in jobs})
+
+        taken, attempts = {}, []
+        self.tenant.push(*range(60))
+        self.queen.work("jobs", handle, until_empty=True)
+        self.assertEqual(attempts, [1])
+        self.assertTrue(self.tenant.is_drained())
+
+    def test_one_handler_keeps_its_thread_and_each_job_gets_a_copy_of_the_context(self):
+        def handle(job):
+            seen.append((threading.current_thread(), user.get()))
+            user.set(job.data)
+
+        async def handle_async(job):
+            handle(job)
+
+        user = contextvars.ContextVar("user")
+        user.set("caller")
+        for handler, options in ((handle, {}), (handle, {"timeout_seconds": 600}), (handle_async, {})):
+            seen = []
+            self.tenant.push(*range(12))
+            self.queen.work("jobs", handler, max_jobs=12, **options)
+            self.assertEqual(seen, [(seen[0][0], "caller")] * 12)
+
+    def test_a_process_runs_one_suspect_at_a_time_while_other_queues_go_on(self):
+        async def handle(job):
+            events.append(job.data)
+            if len(events) == 1:
+                await asyncio.to_thread(eventually, is_other_given_back, "the second suspect is given back")
+                await asyncio.to_thread(self.queen.send, "healthy", "healthy")
+                await asyncio.to_thread(eventually, lambda: "healthy" in events, "the healthy job has run")
+                events.append("end")
+
+        def is_other_given_back():
+            return any(b"giveBack" in each.response.request.content for each in self.relay.requests)
+
+        async def main():
+            async with AsyncQueen(self.relay.url, self.tenant.key) as queen:
+                await asyncio.gather(*(queen.work(queue, handle, max_jobs=1) for queue in ("a", "b", "healthy")))
+
+        events = []
+        for queue in "ab":
+            self.queen.declare(queue, delivery="shared")
+            self.queen.send(queue, "suspect")
+        for queue in "abab":
+            self.assertEqual(len(self.tenant.call(f"pop/queue/{queue}?leaseSeconds=1&wait=true")["messages"]), 1)
+        with self.assertLogs("queencell"):
+            asyncio.run(main())
+        self.assertEqual(events, ["suspect", "healthy", "end", "suspect"])
+
+    def test_only_the_failure_that_makes_a_dead_letter_is_logged_as_an_error(self):
+        async def handle(job):
+            if job.data == "hangs":
+                await asyncio.Event().wait()
+            raise PermanentFailure if job.data == "invalid" else KeyError
+
+        self.queen.declare("jobs", retry_limit=1, retry_delay=0)
+        for name, levels in ("fails", ["WARNING", "ERROR"]), ("invalid", ["ERROR"]), ("hangs", ["WARNING", "ERROR"]):
+            self.queen.send("jobs", name)
+            with self.assertLogs("queencell") as logs:
+                self.queen.work("jobs", handle, max_jobs=len(levels), timeout_seconds=0.1 if name == "hangs" else None)
+            self.assertEqual([each.levelname for each in logs.records if each.msg.startswith("job")], levels)
+            self.assertEqual(sum("becomes a dead letter" in line for line in logs.output), 1)
+        self.assertEqual(len(self.tenant.call("dlq?queue=jobs")["messages"]), 3)
+
+    def test_a_complete_that_no_retry_can_cure_fails_once_unless_it_is_caught(self):
+        def handle(job):
+            try:
+                self.queen.complete(job, results[job.data])
+            except InvalidRequest, PayloadTooLarge:
+                if job.data != "caught":
+                    raise
+
+        many = [Message("parts", 1)] * 101
+        results = {"many": many, "caught": many, "invalid": [Message("later", 1, delay_seconds=60)]}
+        self.queen.declare("later", delivery="span")
+        self.tenant.push(*results)
+        with self.assertLogs("queencell", "ERROR"):
+            self.queen.work("jobs", handle, max_jobs=3)
+        letters = {each["data"]: each["errorMessage"] for each in self.tenant.call("dlq?queue=jobs")["messages"]}
+        self.assertEqual(letters.keys(), {"many", "invalid"})
+        self.assertRegex(letters["many"], "^PayloadTooLarge.* in pages")
+        self.assertRegex(letters["invalid"], "^InvalidRequest.*correct its follow-ups")
+
+
+unittest.main()
