@@ -6,8 +6,8 @@ cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=/dev/null # checked on its own
 source tools/lib/say.sh
 
-# httpx is there for its types.
-PYTHON_TOOLS=(ruff==0.17.9 mypy==2.5.0 httpx==0.29.0)
+# aiohttp and certifi are there for their types.
+PYTHON_TOOLS=(ruff==0.17.9 mypy==2.5.0 aiohttp==3.14.5 certifi==2026.10.19.post1)
 PRETTIER=(npx --yes prettier@3.10.3 --config lib/console/.prettierrc --log-level warn)
 OXLINT=(npx --yes oxlint@1.101.0 --config tests/lint/oxlint.json --deny-warnings --format unix)
 TSC=(npx --yes --package typescript@7.1.2 --package @types/node@26.6.13 --call)

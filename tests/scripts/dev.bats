@@ -139,7 +139,7 @@ http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Application).handle_requ
 
 @test "the page's test and those of two examples pass under dev behind an HTTP proxy, and dev returns the command's status and leaves nothing" {
   install_examples
-  PYTEST=$(installed with_pip httpx==0.29.0 sniffio==1.3.1 pytest==9.2.0)/bin/pytest
+  PYTEST=$(installed with_pip "${PYTHON_LIBRARY_NEEDS[@]}" pytest==9.2.0)/bin/pytest
   mkdir node_modules page
   blocks python <"$ROOT/docs/developers/local-cell.md" >page/test_page.py
   cp -R "$ROOT"/examples/{fastapi,express} .

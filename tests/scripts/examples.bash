@@ -7,7 +7,7 @@ EXAMPLE_PROCESSES=()
 install_examples() {
   local packages
   mapfile -t packages < <(cat -- "$ROOT"/examples/{fastapi,django}/requirements.txt)
-  EXAMPLE_PYTHON=$(installed with_pip httpx==0.29.0 "${packages[@]}")/bin/python
+  EXAMPLE_PYTHON=$(installed with_pip "${PYTHON_LIBRARY_NEEDS[@]}" "${packages[@]}")/bin/python
   mapfile -t packages < <(jq -r '.dependencies + .devDependencies | to_entries[] | "\(.key)@\(.value)"' "$ROOT/examples/express/package.json")
   EXAMPLE_MODULES=$(installed with_npm "${packages[@]}" @types/node@26.6.13)/node_modules
   export EXAMPLE_PYTHON EXAMPLE_MODULES

@@ -172,6 +172,7 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 
 @test "the calls of the Python library" { python python_calls.py; }
 @test "the worker of the Python library" { python python_worker.py; }
+@test "the Python library's connections follow the environment's proxies and certificates" { python python_connections.py; }
 @test "the patterns that keep state hold through a replay, in two queues, and with any id" { python patterns.py "$ROOT/docs/developers/patterns.md"; }
 @test "the Python library shows no event loop to other greenlets, and leaves theirs alone" { new_tenant && python greenlets.py; }
 @test "a CommonJS program tests its handler without a cell, also in Jest, whose require loads no ES module" {

@@ -4,7 +4,7 @@
 # install_receivers: Flask, Quart, Hono, Express, workerd and the Standard Webhooks libraries. Call it before the cell's
 # certificate replaces the trusted ones.
 install_receivers() {
-  JUDGE_PYTHON=$(installed with_pip httpx==0.29.0 standardwebhooks==1.4.2 flask==3.1.3 quart==0.23.1)/bin/python
+  JUDGE_PYTHON=$(installed with_pip "${PYTHON_LIBRARY_NEEDS[@]}" httpx==0.29.0 standardwebhooks==1.4.2 flask==3.1.3 quart==0.23.1)/bin/python
   HONO_MODULES=$(installed with_npm express@5.3.0 hono@5.0.9 @hono/node-server@2.2.0 standardwebhooks@1.4.2)/node_modules
   WORKERD_MODULES=$(installed with_npm miniflare@5.20261225.1)/node_modules
   export JUDGE_PYTHON HONO_MODULES WORKERD_MODULES

@@ -6,13 +6,11 @@ import logging
 import math
 import random
 import re
-import ssl
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any
 
-import httpx
-
+from ._connections import Connections, Response
 from ._errors import QueenError, RateLimited, error_of
 from ._hedging import hedged
 from ._messages import Encoder, encode
@@ -21,7 +19,6 @@ log = logging.getLogger("queencell")
 
 # A cell responds within 35 s, plus the time that a long poll asks for.
 RESPONSE_SECONDS = 65
-CONNECT_SECONDS = 10
 SLOW_UPLOAD_BYTES_PER_SECOND = 64_000
 ATTEMPT_SECONDS_MIN = 2
 # A busy cell may hold a response back for 28 s.
@@ -29,6 +26,8 @@ SILENCE_SECONDS_MAX = 30
 # Pushes, pops and `complete` slow down when less than this part of the plan's burst of requests is left.
 RESERVE_OF_BURST = 0.4
 RATE_LIMIT_WARNING = "the plan's rate limit is reached, so sends and jobs wait; batches and concurrency save requests"
+# This refusal has the code of the rate limit, and names its own.
+LONG_POLL_LIMIT = re.compile(rb'too many waiting pops[^"]*')
 BACKOFF_FIRST_SECONDS = 0.1
 BACKOFF_MAX_SECONDS = 5
 WARNINGS_MAX = 100
@@ -84,17 +83,11 @@ class Transport:
         """How many requests the rate limit allows beyond that reserve."""
         self.encoder = encoder
         self.retry_seconds = retry_seconds
-        self._url = url.rstrip("/")
         self._warned: set[str] = set()
-        self._http = httpx.AsyncClient(
-            headers={"Authorization": f"Bearer {key}", "Content-Type": "application/json"},
-            verify=ssl.create_default_context(cafile=ca_file) if ca_file else True,
-            # A lease renewal must never wait for a connection that a long poll holds.
-            limits=httpx.Limits(max_connections=None, max_keepalive_connections=None),
-        )
+        self._connections = Connections(url, key, ca_file)
 
     async def close(self) -> None:
-        await self._http.aclose()
+        await self._connections.close()
 
     async def request(
         self,
@@ -153,22 +146,12 @@ class Transport:
         """Sends one request, and returns the JSON of the response, or None if the response has no body."""
         content = self._content(body)
         seconds += len(content or b"") / SLOW_UPLOAD_BYTES_PER_SECOND
-        try:
-            async with self._http.stream(
-                method,
-                self._url + (path if path.startswith("/") else f"/api/v1/{path}"),
-                content=content,
-                timeout=httpx.Timeout(seconds, connect=min(seconds, CONNECT_SECONDS)),
-            ) as response:
-                on_headers()
-                await response.aread()
-        except (httpx.RequestError, OSError) as cause:
-            error = error_of(0, {"code": "connection_failed", "error": f"no response from {self._url}: {cause!r}"})
-            error.in_doubt = not isinstance(cause, httpx.ConnectError | httpx.ConnectTimeout)
-            error.temporary = "CERTIFICATE_VERIFY_FAILED" not in str(cause)
-            raise error from cause
+        path = path if path.startswith("/") else f"/api/v1/{path}"
+        response = await self._connections.request(method, path, content, seconds, on_headers)
         self.spare_requests, self.shortfall_seconds = _headroom(response.headers)
-        if self.shortfall_seconds or (response.status_code == 429 and b"rate_limited" in response.content):
+        if response.status == 429 and (limit := LONG_POLL_LIMIT.search(response.body)):
+            self.warn_once(limit[0].decode(errors="replace"))
+        elif self.shortfall_seconds or (response.status == 429 and b"rate_limited" in response.body):
             self.warn_once(RATE_LIMIT_WARNING)
         result = _read(response, decode)
         if ignored := response.headers.get("x-queen-ignored"):
@@ -184,7 +167,7 @@ class Transport:
             log.warning("%s", text)
 
 
-def _headroom(headers: httpx.Headers) -> tuple[float, float]:
+def _headroom(headers: Mapping[str, str]) -> tuple[float, float]:
     """The spare requests, and the shortfall in seconds."""
     policy = re.search(r'"requests";q=([1-9]\d*);w=(\d+)', headers.get("ratelimit-policy", ""))
     state = re.search(r'"requests";r=(\d+);t=(\d+)', headers.get("ratelimit", ""))
@@ -195,19 +178,20 @@ def _headroom(headers: httpx.Headers) -> tuple[float, float]:
     return max(0, spare), max(0, -spare) * refill_seconds / burst + max(0, debt_seconds - 1)
 
 
-def _read(response: httpx.Response, decode: Callable[[bytes], Any]) -> Any:
-    if response.status_code == 200 and response.headers.get("content-type", "").startswith("text/plain"):
-        return response.text
+def _read(response: Response, decode: Callable[[bytes], Any]) -> Any:
+    status, headers, content = response
+    if status == 200 and headers.get("content-type", "").startswith("text/plain"):
+        return content.decode(errors="replace")
     try:
-        body = decode(response.content) if response.content else None
-        if response.is_success:
+        body = decode(content) if content else None
+        if 200 <= status < 300:
             return body
     except ValueError, RecursionError:
         body = None
     if not isinstance(body, dict):
-        body = {"error": f"unexpected response: {response.text[:200]}"}
-    error = error_of(response.status_code, body)
-    retry_after = response.headers.get("retry-after", "")
+        body = {"error": f"unexpected response: {content.decode(errors='replace')[:200]}"}
+    error = error_of(status, body)
+    retry_after = headers.get("retry-after", "")
     error.retry_after = int(retry_after) if retry_after.isdecimal() else 0
-    error.in_doubt = response.is_server_error and error.status != 507 and response.headers.get("x-queen-done") != "no"
+    error.in_doubt = status >= 500 and status != 507 and headers.get("x-queen-done") != "no"
     raise error

@@ -27,11 +27,11 @@ import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 final class LibraryPackages {
   private static final String PYTHON_FILES =
       """
-      __init__.py _acks.py _calls.py _client.py _errors.py _greenlets.py _handler_calls.py
-      _handlers.py _hedging.py _io_loop.py _job_buffer.py _job_state.py _lane.py _lease.py
-      _messages.py _options.py _overdue.py _payloads.py _prefetch.py _producer.py _push_queue.py
-      _receiver.py _responses.py _runner.py _signals.py _suspect_slot.py _targets.py _threads.py
-      _time_limits.py _timers.py _transport.py _turns.py _worker.py py.typed testing.py
+      __init__.py _acks.py _calls.py _client.py _connections.py _errors.py _greenlets.py
+      _handler_calls.py _handlers.py _hedging.py _io_loop.py _job_buffer.py _job_state.py _lane.py
+      _lease.py _messages.py _options.py _overdue.py _payloads.py _prefetch.py _producer.py
+      _push_queue.py _receiver.py _responses.py _runner.py _signals.py _suspect_slot.py _targets.py
+      _threads.py _time_limits.py _timers.py _transport.py _turns.py _worker.py py.typed testing.py
       """;
   private static final String NPM_FILES =
       """

@@ -1,0 +1,136 @@
+"""A client's HTTP connections, with the proxy and the certificates that the environment names. Runs on the I/O loop."""
+
+import asyncio
+import io
+import os
+import ssl
+import string
+import sys
+import urllib.request
+import weakref
+from collections.abc import Callable, Mapping
+from typing import NamedTuple
+from urllib.parse import quote
+
+import aiohttp
+import certifi
+from yarl import URL
+
+from ._errors import error_of
+
+CONNECT_SECONDS = 10
+# Gateways and NATs drop idle connections without notice.
+IDLE_SECONDS = 5
+# aiohttp warns of a larger body unless it can send it in chunks.
+WHOLE_BODY_BYTES_MAX = 1 << 20
+NOT_SENT = (aiohttp.ClientConnectorError, aiohttp.ConnectionTimeoutError, aiohttp.ClientHttpProxyError)
+
+
+class Response(NamedTuple):
+    status: int
+    headers: Mapping[str, str]
+    body: bytes
+
+
+class _Connector(aiohttp.TCPConnector):
+    """A client need not be closed. At exit, aiohttp would warn, and after a fork close the parent's sockets."""
+
+    def __del__(self, _warnings: object = None) -> None:
+        pass
+
+    @property
+    def closed(self) -> bool:
+        return sys.is_finalizing() or super().closed
+
+
+class Connections:
+    """aiohttp's `trust_env` is off: it costs two thread switches a request, and lets `.netrc` conflict with the key."""
+
+    def __init__(self, url: str, key: str, ca_file: str | None) -> None:
+        """Runs on the caller's thread."""
+        self._url = str(URL(url)).rstrip("/")
+        # As headers of the session, these would also go to a proxy.
+        self._headers = {"Authorization": f"Bearer {key}", "Content-Type": "application/json"}
+        self._tls = _tls_context(ca_file)
+        self._proxy, self._proxy_headers = _proxy_for(URL(url))
+        self._session: aiohttp.ClientSession | None = None
+
+    async def close(self) -> None:
+        await self._open().close()
+
+    async def request(
+        self, method: str, path: str, body: bytes | None, seconds: float, on_headers: Callable[[], None]
+    ) -> Response:
+        """Makes one attempt, in which the cell may be silent for `seconds`. Raises `Unavailable` without a response."""
+        connect_seconds = min(seconds, CONNECT_SECONDS)
+        try:
+            async with asyncio.timeout(connect_seconds + seconds):  # aiohttp has no limit for a stalled upload.
+                response = await self._open().request(
+                    method,
+                    # yarl would decode some escapes, such as that of a semicolon in a queue's name.
+                    URL(self._url + quote(path, safe=string.punctuation), encoded=True),
+                    data=io.BytesIO(body) if body and len(body) > WHOLE_BODY_BYTES_MAX else body,
+                    headers=self._headers,
+                    allow_redirects=False,
+                    proxy=self._proxy,
+                    proxy_headers=self._proxy_headers,
+                    timeout=aiohttp.ClientTimeout(connect=connect_seconds, sock_read=seconds),
+                )
+            async with response:
+                on_headers()
+                return Response(response.status, response.headers, await response.read())
+        except (aiohttp.ClientError, OSError) as cause:
+            # The `repr` of some of these errors holds the API key.
+            text = f"no response from {self._url}: {type(cause).__name__}: {cause}"
+            error = error_of(0, {"code": "connection_failed", "error": text})
+            error.in_doubt = not isinstance(cause, NOT_SENT)
+            error.temporary = "CERTIFICATE_VERIFY_FAILED" not in text
+            raise error from cause
+
+    def _open(self) -> aiohttp.ClientSession:
+        if self._session is None:
+            connector = _Connector(
+                ssl=self._tls,
+                limit=0,  # A lease renewal must never wait for a connection that a long poll holds.
+                keepalive_timeout=IDLE_SECONDS,
+                resolver=aiohttp.ThreadedResolver(),  # aiodns, if it is installed, does not survive a fork.
+                use_dns_cache=False,
+            )
+            self._session = session = aiohttp.ClientSession(connector=connector, middlewares=[_without_retry])
+            loop = asyncio.get_running_loop()
+            closer = weakref.finalize(self, loop.call_soon_threadsafe, lambda: loop.create_task(session.close()))
+            closer.atexit = False  # The application's exit handlers may still send.
+        return self._session
+
+
+async def _without_retry(request: aiohttp.ClientRequest, send: aiohttp.ClientHandlerType) -> aiohttp.ClientResponse:
+    """After these errors aiohttp would repeat a GET, PUT or DELETE, and hide that it may have been carried out."""
+    try:
+        return await send(request)
+    except aiohttp.ClientConnectorError:
+        raise
+    except (aiohttp.ClientOSError, aiohttp.ServerDisconnectedError) as cause:
+        raise aiohttp.ClientConnectionError(str(cause)) from cause
+
+
+def _tls_context(ca_file: str | None) -> ssl.SSLContext:
+    """certifi's certificates are also there on a host that has none of its own."""
+    ca_file = ca_file or os.environ.get("SSL_CERT_FILE")
+    if not ca_file and (folder := os.environ.get("SSL_CERT_DIR")):
+        return ssl.create_default_context(capath=folder)
+    return ssl.create_default_context(cafile=ca_file or certifi.where())
+
+
+def _proxy_for(url: URL) -> tuple[URL | None, dict[str, str] | None]:
+    """The proxy, and its credentials as a header, since errors name its URL."""
+    proxies = urllib.request.getproxies()
+    named = proxies.get(url.scheme) or proxies.get("all")
+    if not named or any(map(urllib.request.proxy_bypass, (f"{url.host}", f"{url.host_subcomponent}:{url.port}"))):
+        return None, None
+    proxy = URL(named if "://" in named else f"http://{named}")
+    if proxy.scheme not in ("http", "https"):
+        raise ValueError(f"the environment names a {proxy.scheme} proxy; set an HTTP proxy, or NO_PROXY={url.host}")
+    if proxy.user is None:
+        return proxy, None
+    # aiohttp renames the header to Proxy-Authorization.
+    return proxy.origin(), {"Authorization": aiohttp.encode_basic_auth(proxy.user, proxy.password or "")}
