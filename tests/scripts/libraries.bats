@@ -223,6 +223,7 @@ JS
 @test "if none may be overdue, a handler that hangs after it has completed its job keeps its place" { scenario stuck_after_completing ordered span; }
 @test "a hung job is given back at the time limit of a stop" { scenario stop_limit; }
 @test "a job that may have killed two workers runs alone" { scenario suspects shared span; }
+@test "of thousands of fast jobs none is lost or overtaken through a slow job, a stop, a kill and crashes" { scenario fast_jobs slow stop kill crash; }
 @test "a handler chooses its retry time" { scenario chosen_retry_time shared span; }
 @test "a postponed job uses up no retry, and keeps its order" { scenario postponed_job ordered; }
 # bats test_tags=breadth

@@ -17,8 +17,8 @@ PATIENCE_SECONDS = 60 * int(os.environ.get("QUEENCELL_PATIENCE", "1"))
 http = httpx.Client(timeout=PATIENCE_SECONDS)
 
 
-def eventually(condition, what):
-    deadline = time.monotonic() + PATIENCE_SECONDS
+def eventually(condition, what, patience=1):
+    deadline = time.monotonic() + patience * PATIENCE_SECONDS
     while not condition():
         assert time.monotonic() < deadline, f"never true: {what}"
         time.sleep(0.1)
@@ -36,10 +36,10 @@ def kill(unit):
 
 
 class Tenant:
-    """A new tenant on the plan `free`."""
+    """A new tenant."""
 
-    def __init__(self):
-        made = control_plane("POST", "bootstrap", {"tenant_slug": f"t{uuid.uuid4().hex[:12]}", "plan": "free"})
+    def __init__(self, plan="free"):
+        made = control_plane("POST", "bootstrap", {"tenant_slug": f"t{uuid.uuid4().hex[:12]}", "plan": plan})
         self.key, self.key_id, self.cluster_id = made["api_key"], made["key_id"], made["cluster_id"]
 
     def new_key(self, *scopes):

@@ -13,6 +13,8 @@ let busyRuns = 0;
 async function handle(job: Job<string>) {
   const { data, signal } = job;
   console.log("start", data);
+  if (data.startsWith("fast")) return console.log("end", data);
+  if (data === "crash") process.exit(1);
   signal.onabort = () => console.log("lost", data);
   if (data === "poison" || (data === "flaky" && ++flakyRuns <= 2)) throw new Error("card declined");
   if (data === "later" && job.attempt === 1) throw new RetryLater(1);

@@ -45,6 +45,8 @@ def begin(job):
     runs[job.data] += 1
     if job.data == "poison" or (job.data == "flaky" and runs["flaky"] <= 2):
         raise RuntimeError("card declined")
+    if job.data == "crash":
+        os._exit(1)
     if job.data == "later" and job.attempt == 1:
         raise RetryLater(1)
     if job.data == "busy" and runs["busy"] <= 2:

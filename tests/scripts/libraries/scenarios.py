@@ -12,7 +12,8 @@ A job is its name. "poison" always fails, "flaky" fails twice, "hold" runs until
 is completed in a transaction that pushes to `results`. An error that ends a driver is printed as "error CODE".
 "hang" never ends, "later" asks once for a retry after a second, "busy" is postponed twice, and "huge" is too large to
 send. A job whose name begins with "stuck" is like "hold", but its handler does not react to a time limit. A worker
-with a time limit prints "unhealthy" when its health check fails.
+with a time limit prints "unhealthy" when its health check fails. "crash" ends the process, and a job whose name begins
+with "fast" takes no time.
 """
 
 import os
@@ -78,8 +79,8 @@ class Driver(subprocess.Popen):
 class Trial(Tenant):
     """One library in one scenario."""
 
-    def __init__(self, library):
-        super().__init__()
+    def __init__(self, library, plan):
+        super().__init__(plan)
         self.library = library
         self.drivers = []
 
@@ -114,6 +115,7 @@ def poison_job(trial, mode):
     equal(letter["data"], "poison")
     assert "card declined" in letter["errorMessage"]
     assert "driver." in letter["errorMessage"].lower(), "no frame of the handler"
+    equal(worker.logged("becomes a dead letter"), 1)
 
 
 def undeclared_queue(trial):
@@ -448,6 +450,55 @@ def suspects(trial, mode):
     worker.prints("end last")
 
 
+def fast_jobs(trial, event):
+    """Thousands of jobs, half of them in partitions, and among them one at which the first worker meets an event."""
+    trial.configure(retryLimit=1)
+    partitions = [f"p{number}" for number in range(30)]
+    ordered = {partition: [f"fast-{partition}-{number}" for number in range(50)] for partition in partitions}
+    unordered = [f"fast-{number}" for number in range(1_500)]
+    for partition, names in ordered.items():
+        trial.push(*names, partition=partition)
+    trial.push(*unordered[:1_000], "crash" if event == "crash" else "hold", *unordered[1_000:])
+    healthy = {*unordered, *(name for names in ordered.values() for name in names)}
+
+    def ended():
+        return [name for worker in trial.drivers for name in worker.jobs("end") if name in healthy]
+
+    def is_drained_by_restarts():
+        if trial.drivers[-1].poll() is not None:
+            trial.work(lease_seconds=6)
+        return trial.is_drained()
+
+    has_crashes = event in ("crash", "kill")
+    first = trial.work(lease_seconds=6 if has_crashes else 600)
+    if event != "crash":
+        first.prints("start hold")
+    if event == "slow":
+        trial.work()
+        eventually(lambda: len(ended()) == len(healthy), "another worker runs the jobs behind the slow one")
+    elif event == "stop":
+        first.terminate()
+        first.prints("stopping")
+        first.release()
+        first.ends()
+        trial.work()
+    elif event == "kill":
+        first.kill()
+        trial.work().release()
+    first.release()
+    eventually(is_drained_by_restarts if event == "crash" else trial.is_drained, "all jobs have ended", patience=3)
+
+    runs = ended()
+    equal(set(runs), healthy)
+    assert has_crashes or len(runs) == len(healthy), "a job has run twice"
+    equal([each["data"] for each in trial.call("dlq?queue=jobs")["messages"]], ["crash"] * (event == "crash"))
+    for partition, names in ordered.items():
+        positions = [names.index(name) for name in runs if name.startswith(f"fast-{partition}-")]
+        # A crash can go back to an earlier job, but the jobs after that one then run again too.
+        assert all(later <= earlier + 1 for earlier, later in pairwise([-1, *positions])), positions
+        equal(positions[-1], len(names) - 1)
+
+
 def chosen_retry_time(trial, mode):
     trial.configure(delivery=mode, retryDelay=3_600_000)
     trial.push("later")
@@ -472,7 +523,7 @@ WITHOUT_JAVA = (lost_lease, stop_during_pop)
 
 
 def passes(scenario, library, arguments):
-    trial = Trial(library)
+    trial = Trial(library, "bench" if scenario is fast_jobs else "free")
     try:
         scenario(trial, *arguments)
         equal([line for driver in trial.drivers for line in driver.lines() if " ignore" in line], [])

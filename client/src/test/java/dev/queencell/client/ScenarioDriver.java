@@ -143,6 +143,9 @@ final class ScenarioDriver {
     if (name.equals("poison") || (name.equals("flaky") && flakyRuns.incrementAndGet() <= 2)) {
       throw new IllegalStateException("card declined");
     }
+    if (name.equals("crash")) {
+      Runtime.getRuntime().halt(1);
+    }
     if (name.equals("later") && job.attempt() == 1) {
       throw new RetryLaterException(Duration.ofSeconds(1), "busy");
     }
