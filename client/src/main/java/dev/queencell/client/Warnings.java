@@ -36,6 +36,16 @@ final class Warnings {
     once("the plan's rate limit is reached; sends and workers wait, and use larger batches");
   }
 
+  /** The limit on long polls has the code of the rate limit, and differs only in its text. */
+  void refusedAtLimit(String refusal) {
+    int at = refusal.indexOf("too many waiting pops");
+    if (at < 0) {
+      rateLimited();
+    } else {
+      once(refusal.substring(at));
+    }
+  }
+
   void once(String text) {
     if (isNew(text)) {
       LOG.warn("{}", text);

@@ -106,7 +106,7 @@ final class WorkerParts {
   /** A listener's exception does not end the loop. */
   void report(Throwable failure) {
     if (QueenException.isRateLimit(failure)) {
-      client.warnings.rateLimited();
+      client.warnings.refusedAtLimit(failure.getMessage());
     }
     try {
       settings
