@@ -21,8 +21,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     long at =
         Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, MessageTimeouts.due(cursor));
     at = cursor.headDueMicros == 0 ? at : Math.min(at, cursor.headDueMicros);
-    at = cursor.defers() ? Math.min(at, deferralDueMicros()) : at;
-    return Math.min(at, offloadDueMicros());
+    return Math.min(Math.min(at, deferralDueMicros()), offloadDueMicros());
   }
 
   /** When messages are next to be deferred, or the deferred ones reviewed. */
@@ -32,6 +31,10 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
       cursor.deferred = DeferredMessages.NONE;
     }
     long at = cursor.deferred.dueMicros(now);
+    if (!cursor.defers()) { // Release 3.0 has left deferred jobs in such cursors too.
+      cursor.lookAhead = null; // That of an earlier mode would let later jobs overtake.
+      return at;
+    }
     if (!cursor.awaitsRead
         && !cursor.open.waiting.isEmpty()
         && MessageCursor.waitsLong(cursor.open.waiting.last(), now)) {

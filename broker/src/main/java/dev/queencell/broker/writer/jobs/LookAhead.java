@@ -73,7 +73,8 @@ final class LookAhead {
   }
 
   private boolean isBlocked() {
-    return cursor.isGone() || cursor.isFetching() || cursor.group.isSeeding();
+    // A change of mode may end the deferring during a read.
+    return cursor.isGone() || cursor.isFetching() || cursor.group.isSeeding() || !cursor.defers();
   }
 
   /** The head's due time if a look has stopped there, else 0. Pops don't wait for this time. */

@@ -701,7 +701,7 @@ final class MessageCursor extends GroupCursor {
   /** After retention or new options: closes messages that have neither segment nor copy. */
   @Override
   public void reconsider() {
-    ordered = options().keepsOrderIn(partition.name); // Changes only while no message is open.
+    ordered = options().keepsOrderIn(partition.name); // Begins only while no message is open.
     var message = open.after(committed()); // Those up to there have copies.
     while (message != null && message.offset < partition.firstOffset()) {
       close(message);
