@@ -18,7 +18,7 @@ Usage: tools/queue.sh COMMAND … [--json]
                              store a message
   pop QUEUE [--group NAME] [--partition NAME] [--limit N] [--wait]
                              lease messages (1); they are redelivered unless acknowledged.
-                             A queue with only named groups needs --group
+                             Needs --group unless the default group exists; peek only looks
   ack PARTITION-ID --id TRANSACTION-ID --lease ID [--group NAME]
          [--status completed|failed|dlq] [--error TEXT]
                              acknowledge a message by the ids that pop shows

@@ -406,7 +406,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
     get("resources/queues/" + encode(options.name) + "/depth", "partitionLimit", "1");
   }
 
-  /** A default group beside named ones would never pop again, and hold up retention for ever. */
+  /** A default group that a look has made would never pop again, and hold up retention for ever. */
   void requireNoNewDefaultGroup() throws InterruptedException {
     var names =
         get("consumer-groups")
@@ -415,9 +415,9 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
             .filter(group -> text(group, "queueName").equals(options.name))
             .map(group -> text(group, "name"))
             .toList();
-    if (!names.isEmpty() && !names.contains(QUEUE_MODE_GROUP)) {
+    if (!names.contains(QUEUE_MODE_GROUP)) {
       throw new QueueOptions.WrongUse(
-          "pop needs --group, since this queue has named groups; 'groups' lists them, and 'peek' shows messages without a group");
+          "pop needs --group, since this queue has no default group; 'groups' lists its groups, and 'peek' only looks at its messages");
     }
   }
 

@@ -72,7 +72,7 @@ class QueueScriptIT {
   void aQueueIsConfiguredAndAMessagePushedPoppedAndAcknowledged() throws InterruptedException {
     assertHas("retryLimit 7", queue(client, "configure", "a b", "--options", "{\"retryLimit\":7}"));
     assertHas("queued t1", queue(client, "push", "a b", "--payload", "[1.10]", "--id", "t1"));
-    var popped = queue(client, "pop", "a b", "--json");
+    var popped = queue(client, "pop", "a b", "--group", "__QUEUE_MODE__", "--json");
     assertHas("[1.10]", popped);
     var message = JsonMapper.shared().readTree(popped).at("/messages/0");
     var partitionId = message.get("partitionId").stringValue();
@@ -84,13 +84,15 @@ class QueueScriptIT {
   }
 
   @Test
-  void aPopLeavesNoDefaultGroupBesideNamedOnes() throws InterruptedException {
+  void aPopLeavesNoDefaultGroupBehind() throws InterruptedException {
     client.push("q", "p", "first", "second");
-    client.pop("q", "batch=1&consumerGroup=billing&subscriptionMode=all&autoAck=true");
-
     var err = new StringWriter();
     assertEquals(2, run(client, new StringWriter(), err, "pop", "q"));
     assertHas("needs --group", err.toString());
+    assertHas("'peek'", err.toString());
+
+    client.pop("q", "batch=1&consumerGroup=billing&subscriptionMode=all&autoAck=true");
+    assertEquals(2, run(client, new StringWriter(), err, "pop", "q"));
     assertEquals(1, client.getOk("consumer-groups").size());
     assertHas("second", queue(client, "pop", "q", "--group", "billing"));
   }
