@@ -1,6 +1,7 @@
 package dev.queencell.broker.engine;
 
 import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.broker.storage.Segment;
 import java.util.List;
 import java.util.UUID;
@@ -24,7 +25,7 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
 
   /** No messages, since the tenant has as many open messages as it may. */
   public static final PopResult LIMITED =
-      new PopResult(null, List.of(), new Policy(false, false, true), 0, 0);
+      new PopResult(null, List.of(), new Policy(false, false, true, false), 0, 0);
 
   public PopResult(UUID leaseId, List<Claim> claims) {
     this(leaseId, claims, Policy.PLAIN, 0, 0);
@@ -49,15 +50,22 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
    * @param conflation one of them takes only the newest message of a partition
    * @param conflict one of them has another policy than the pop asked for
    * @param limited the bound of open messages has kept messages from the pop
+   * @param undeclaredSpan the pop asked for jobs, but an earlier one has made its group "span"
    */
-  public record Policy(boolean conflation, boolean conflict, boolean limited) {
-    public static final Policy PLAIN = new Policy(false, false, false);
+  public record Policy(
+      boolean conflation, boolean conflict, boolean limited, boolean undeclaredSpan) {
+    public static final Policy PLAIN = new Policy(false, false, false, false);
 
-    public Policy and(boolean conflates, PopRequest request) {
+    public Policy and(boolean conflates, QueueOptions options, PopRequest request) {
       boolean differs = conflates != request.subscriber().conflation();
-      return (!conflates || conflation) && (!differs || conflict)
+      boolean surprises =
+          request.subscriber().choosesJobs()
+              && options.leasesSpans()
+              && !(conflates || options.declaresDelivery() || options.needsSpans());
+      return (!conflates || conflation) && (!differs || conflict) && (!surprises || undeclaredSpan)
           ? this
-          : new Policy(conflation || conflates, conflict || differs, false);
+          : new Policy(
+              conflation || conflates, conflict || differs, false, undeclaredSpan || surprises);
     }
   }
 

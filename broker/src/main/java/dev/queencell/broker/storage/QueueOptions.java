@@ -15,8 +15,8 @@ import tools.jackson.databind.node.ObjectNode;
  * its name gives the value in force. A component without {@link Option} is internal state that the
  * broker records about the queue.
  *
- * @param chosenDelivery the mode that its first pop or its first delayed job has chosen, which
- *     applies while none is declared; null before either
+ * @param chosenDelivery the mode that a delayed job or an option has chosen for all groups, which
+ *     applies while none is declared; null if each group has its own. A group's copy has that one
  * @param hasFormerRetries release 1.0 or an earlier one stored its options, and no call has reset
  *     its retries since
  * @param delaysMessages some message of the queue has had a delay of its own
@@ -274,9 +274,18 @@ public record QueueOptions(
     return !ownDelivery.isEmpty();
   }
 
-  /** Whether the queue's next pop or delayed job may still make it "jobs". */
-  public boolean mayBecomeJobs() {
-    return chosenDelivery == null && !declaresDelivery() && !needsSpans();
+  /** Whether all groups have the same mode; otherwise the first pop of each one decides. */
+  public boolean hasMode() {
+    return chosenDelivery != null || declaresDelivery() || needsSpans();
+  }
+
+  public boolean isSpanForAll() {
+    return hasMode() && leasesSpans();
+  }
+
+  /** Whether an option is set that "span" lacks. */
+  public boolean needsJobs() {
+    return partitionRate > 0 || partitionConcurrency > 0;
   }
 
   /** Whether an option is set that only "span" has. */
@@ -298,6 +307,11 @@ public record QueueOptions(
     };
   }
 
+  /** Whether the queue has had delayed jobs, and a partition lets later ones overtake them. */
+  public boolean defersJobsIn(String partition) {
+    return delaysMessages && !keepsOrderIn(partition);
+  }
+
   /** Whether {@code retry} and expired leases count towards {@code retryLimit}. */
   public boolean countsDeliveries() {
     return ownRetryLimitCounts.equals(COUNTS_DELIVERIES);
@@ -305,7 +319,7 @@ public record QueueOptions(
 
   /** Whether a delivery uses up a limit even if no handler starts, which rules out prefetching. */
   public boolean limitsDeliveries() {
-    return partitionRate > 0 || partitionConcurrency > 0 || countsDeliveries();
+    return needsJobs() || countsDeliveries();
   }
 
   /**

@@ -118,6 +118,7 @@ public final class Rows {
    * @param subscribedFromMicros it receives the messages since then; 0 for all, or without a
    *     subscription
    * @param conflation it receives only the newest message of each partition
+   * @param choseJobs its own delivery mode is "jobs", and not "span"
    * @param seeded its cursors have been set to their start
    */
   public record GroupRow(
@@ -128,6 +129,7 @@ public final class Rows {
       String mode,
       long subscribedFromMicros,
       boolean conflation,
+      boolean choseJobs,
       boolean seeded,
       long createdAtMicros) {}
 

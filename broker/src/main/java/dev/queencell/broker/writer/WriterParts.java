@@ -204,7 +204,16 @@ public final class WriterParts {
   final DedupWindows dedup =
       new DedupWindows(commit, reader, shares.budget(Part.DEDUP, config.dedupBytes()));
   public final Appends appends =
-      new Appends(clock, commit, encryption, directory, dedup, history, disk, newQuota());
+      new Appends(
+          clock,
+          commit,
+          encryption,
+          directory,
+          dedup,
+          history,
+          disk,
+          newQuota(),
+          queue -> this.modes.chooseJobs(queue));
   public final CapCheck capCheck = new CapCheck(directory, growth, entries);
   public final AppendWatch appendWatch = new AppendWatch();
   private final CellLoad cellLoad =
@@ -291,6 +300,7 @@ public final class WriterParts {
           growth,
           config.cipher(),
           subscriptions,
+          modes,
           parked,
           queueAdmin,
           dueTargets);

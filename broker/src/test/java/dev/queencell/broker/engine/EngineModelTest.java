@@ -29,7 +29,7 @@ class EngineModelTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"shared, 200", "ordered, 200", "jobs, 60"})
+  @CsvSource({"shared, 200", "ordered, 200", "jobs, 60", "mixed, 30"})
   void aQueueWithALeaseForEachMessageDoesWhatItsModelSays(String delivery, int histories) {
     Seeds.run(
         "model of " + delivery,

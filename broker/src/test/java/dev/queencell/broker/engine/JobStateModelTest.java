@@ -24,9 +24,23 @@ class JobStateModelTest {
 
   @ParameterizedTest
   @CsvSource({
-    "shared,NONE", "shared,UNLOADING", "shared,PAGING", "shared,CRASHES", "shared,MOVES",
-    "ordered,NONE", "ordered,UNLOADING", "ordered,PAGING", "ordered,CRASHES", "ordered,MOVES",
-    "jobs,UNLOADING", "jobs,PAGING", "jobs,CRASHES"
+    "shared,NONE",
+    "shared,UNLOADING",
+    "shared,PAGING",
+    "shared,CRASHES",
+    "shared,MOVES",
+    "ordered,NONE",
+    "ordered,UNLOADING",
+    "ordered,PAGING",
+    "ordered,CRASHES",
+    "ordered,MOVES",
+    "jobs,UNLOADING",
+    "jobs,PAGING",
+    "jobs,CRASHES",
+    "mixed,UNLOADING",
+    "mixed,PAGING",
+    "mixed,CRASHES",
+    "mixed,MOVES"
   })
   void eachJobOfAWorkQueueHasTheStateOfItsModel(String delivery, Trouble trouble) {
     Seeds.run(

@@ -41,7 +41,7 @@ final class MessageModel {
     /** It has failed, or its lease has expired, so it comes again in a pop of its own. */
     boolean suspect;
 
-    /** It has had a lease, in a {@code shared} queue. */
+    /** It has had a lease, so it takes turns with the others where there is no order. */
     boolean returns;
 
     /** The messages of its last pop. */
@@ -83,11 +83,11 @@ final class MessageModel {
     var open = messages.stream().filter(message -> !message.done).toList();
     var returned =
         open.stream()
-            .filter(one -> one.returns && one.lease == null && one.dueMs <= nowMs)
+            .filter(one -> !ordered && one.returns && one.lease == null && one.dueMs <= nowMs)
             .toList();
     var candidates = new ArrayList<>(returned);
     candidates.removeIf(message -> !got.contains(message.text));
-    open.stream().filter(message -> !message.returns).forEach(candidates::add);
+    open.stream().filter(message -> ordered || !message.returns).forEach(candidates::add);
     var offer = new ArrayList<Message>();
     fill(offer, candidates, available, comesAlone, nowMs);
     if (offer.isEmpty() || returned.stream().noneMatch(comesAlone)) {
@@ -122,7 +122,7 @@ final class MessageModel {
     for (var message : offer) {
       message.deliveries++;
       message.seen = true;
-      message.returns = !ordered;
+      message.returns = true;
       message.popSize = offer.size();
       message.done = lease == null;
       message.lease = lease;

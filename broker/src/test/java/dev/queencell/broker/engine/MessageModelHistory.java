@@ -14,14 +14,17 @@ import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.SequencedMap;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
  * Applies random steps, one at a time, to a simulated {@code shared} or {@code ordered} queue and
  * its {@link MessageModel}; both must give the same result for each. A history of {@code jobs} uses
- * either kind of partition, and also changes the mode.
+ * either kind of partition, and also changes the mode. In a {@code mixed} one the queue has no
+ * mode: the model's group chooses {@code jobs}, and a group of spans reads beside it.
  *
  * <p>Leases and delays are multiples of 100 ms, and each wait is 1 ms more than such a multiple. So
  * no step falls on a deadline, which the engine counts in microseconds.
@@ -29,6 +32,7 @@ import java.util.stream.Stream;
 final class MessageModelHistory {
   private static final String QUEUE = "jobs";
   private static final String GROUP = PopRequest.QUEUE_MODE;
+  private static final String OF_SPANS = "log";
   private static final int STEPS = 100;
   private static final List<AckStatus> STATUSES =
       List.of(
@@ -45,6 +49,11 @@ final class MessageModelHistory {
   private final SplittableRandom random;
   private final String partition;
   private final boolean changesMode;
+  private final boolean isMixed;
+
+  /** The texts that the group of spans has yet to get, with their due times. */
+  private final SequencedMap<String, Long> owedToSpans = new LinkedHashMap<>();
+
   private String delivery;
   private final MessageModel model;
   private final FailingCommits commits;
@@ -57,9 +66,10 @@ final class MessageModelHistory {
   MessageModelHistory(EngineFixture cell, long seed, String delivery) {
     this.cell = cell;
     this.random = new SplittableRandom(seed);
-    this.delivery = delivery;
+    this.isMixed = delivery.equals(RandomClients.MIXED);
+    this.delivery = isMixed ? "jobs" : delivery;
     this.changesMode = delivery.equals("jobs");
-    this.partition = changesMode && random.nextBoolean() ? "Default" : "p";
+    this.partition = (changesMode || isMixed) && random.nextBoolean() ? "Default" : "p";
     this.model = new MessageModel(keepsOrder());
     this.commits = new FailingCommits(cell.simulation, random, this::reloaded);
   }
@@ -92,7 +102,16 @@ final class MessageModelHistory {
       model
           .states(nowMs)
           .forEach((id, state) ->
-              expect(id + " " + state, id + " " + jobs.state(TENANT, QUEUE, partition, id, null)));
+              expect(
+                  id + " " + state,
+                  id
+                      + " "
+                      + jobs.state(
+                          TENANT,
+                          QUEUE,
+                          partition,
+                          id,
+                          isMixed && !state.startsWith("dead") ? GROUP : null)));
       // Each commit takes a microsecond of broker time. Lookups that load the tenant make
       // hundreds, which would put a later deadline behind the model's.
       passAMillisecond();
@@ -102,6 +121,10 @@ final class MessageModelHistory {
   private List<String> run(Runnable afterStep) {
     cell.neighbour.push(QUEUE, partition);
     configure();
+    if (isMixed) {
+      popSpan();
+      pop(PopRequests.choosingJobs(EngineFixture.request(QUEUE, null, GROUP, 1)));
+    }
     push();
     for (int i = 0; i < STEPS; i++) {
       step(random.nextInt(100));
@@ -110,6 +133,9 @@ final class MessageModelHistory {
         changeMode();
       }
       commits.endStep();
+      if (isMixed && random.nextInt(4) == 0) {
+        popSpan();
+      }
       var view = cell.engine.queue(TENANT, QUEUE, GROUP).orElseThrow();
       expect(List.of(model.pending(), model.leased()), List.of(view.pending(), view.processing()));
       afterStep.run();
@@ -119,6 +145,22 @@ final class MessageModelHistory {
         model.deadLetters.stream().sorted().toList(),
         letters.map(row -> new String(row.transactionId(), UTF_8)).sorted().toList());
     return steps;
+  }
+
+  /** The group of spans gets the messages in order, up to the first one that is not due. */
+  private void popSpan() {
+    var request =
+        PopRequests.plain(
+            TENANT, QUEUE, null, null, null, OF_SPANS, 99, 1, true, 0, 0, false, null);
+    steps.add("pop spans");
+    Stream.generate(() -> EngineFixture.got(cell.engine.pop(request).result().join()))
+        .takeWhile(span -> !span.isEmpty())
+        .flatMap(List::stream)
+        .forEach(got -> {
+          var next = owedToSpans.pollFirstEntry();
+          expect(List.of(next.getKey(), true), List.of(got.text(), next.getValue() <= nowMs));
+        });
+    expect(true, owedToSpans.isEmpty() || owedToSpans.firstEntry().getValue() >= nowMs);
   }
 
   private void step(int percent) {
@@ -159,7 +201,7 @@ final class MessageModelHistory {
     int delayMaxMs = delayMs > 0 && random.nextBoolean() ? 1_500 : 0;
     options =
         new MessageModel.Options(
-            random.nextInt(2) * random.nextInt(5),
+            isMixed ? 0 : random.nextInt(2) * random.nextInt(5),
             random.nextInt(4),
             random.nextBoolean(),
             delayMs,
@@ -167,7 +209,7 @@ final class MessageModelHistory {
     steps.add(options.toString());
     var json =
         Json.object()
-            .put("delivery", delivery)
+            .put("delivery", isMixed ? null : delivery)
             .put("partitionConcurrency", options.concurrency())
             .put("retryLimit", options.retryLimit())
             .put("retryLimitCounts", options.countsDeliveries() ? "deliveries" : "failures")
@@ -176,10 +218,12 @@ final class MessageModelHistory {
     cell.engine.configure(TENANT, QUEUE, null, null, json, false);
   }
 
-  /** Once the group has read the queue, the mode changes if and only if that is drained. */
+  /** Once the group has read the queue, order begins only where that is drained. */
   private void changeMode() {
     var others = Stream.of("jobs", "shared", "ordered").filter(mode -> !mode.equals(delivery));
     var wanted = others.toList().get(random.nextInt(2));
+    boolean dropsOrder =
+        wanted.equals("shared") || (wanted.equals("jobs") && delivery.equals("ordered"));
     steps.add("change to " + wanted);
     try {
       var json = Json.object().put("delivery", wanted);
@@ -189,7 +233,7 @@ final class MessageModelHistory {
     } catch (OptionRefusedException refusal) {
       expect(true, refusal.isQueueInUse());
     }
-    expect(model.pending() == 0, delivery.equals(wanted));
+    expect(dropsOrder || model.pending() == 0, delivery.equals(wanted));
   }
 
   private void push() {
@@ -209,6 +253,7 @@ final class MessageModelHistory {
               delaySeconds,
               null));
       model.push(text, nowMs + 1_000L * delaySeconds);
+      owedToSpans.put(text, nowMs + 1_000L * delaySeconds);
     }
     commits
         .response(() -> cell.engine.startPush(TENANT, items, QueueCaps.NONE))

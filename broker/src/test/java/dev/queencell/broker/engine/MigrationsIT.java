@@ -53,7 +53,7 @@ class MigrationsIT {
 
   /** The last migration of each release. */
   private static final List<String> RELEASED =
-      List.of("8", "19", "36", "45", "74", "75", "77", "78");
+      List.of("8", "19", "36", "45", "74", "75", "77", "78", "79");
 
   private static final String LAST_OF_RELEASE_0_7 = "75";
 
@@ -234,7 +234,10 @@ class MigrationsIT {
   private static QueueOptions migrated(QueueOptions options, int version) {
     var stored = (ObjectNode) Json.mapper().readTree(OptionsJson.write(options));
     return OptionsJson.read(
-        stored.put("hasFormerRetries", version < 78).put("chosenDelivery", "span").toString());
+        stored
+            .put("hasFormerRetries", version < 78)
+            .put("chosenDelivery", version < 79 ? "span" : null)
+            .toString());
   }
 
   private static void assertLeasesAndCursors(EngineFixture now) throws Exception {

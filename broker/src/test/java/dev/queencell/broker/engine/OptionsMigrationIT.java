@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.rule.DeclareRules;
 import dev.queencell.broker.engine.rule.OptionsJson;
@@ -138,7 +138,7 @@ class OptionsMigrationIT {
     for (int id = 0; id < CASES.size(); id++) {
       assertEquals(
           CASES.get(id).stored().path("delivery").asString("span"), migrated(id).delivery());
-      assertFalse(migrated(id).mayBecomeJobs());
+      assertTrue(migrated(id).hasMode());
     }
   }
 

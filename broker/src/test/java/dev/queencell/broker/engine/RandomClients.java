@@ -35,7 +35,10 @@ final class RandomClients {
   private static final int LEASE_SECONDS = 5;
   private static final long LEASE_MS = LEASE_SECONDS * 1_000L;
 
-  /** In place of a mode: the first consumer chooses one, and later declarations change it. */
+  /** In place of a mode: the first pop of each group chooses its own. */
+  static final String MIXED = "mixed";
+
+  /** Like {@link #MIXED}, until declarations change the mode of all groups. */
   static final String CHANGING = "changing";
 
   /**
@@ -63,8 +66,10 @@ final class RandomClients {
 
   private boolean hasRetention;
 
-  /** The mode that the queue must have by now. */
-  private String mode;
+  /** The mode that each group must have by now. */
+  private final Map<String, String> modes = new LinkedHashMap<>();
+
+  private final boolean isUndeclared;
 
   private boolean isChanging;
 
@@ -82,10 +87,13 @@ final class RandomClients {
     this.random = random;
     this.tenant = tenant;
     this.delivery = delivery;
-    boolean hasJobs = delivery.equals("jobs") || delivery.equals(CHANGING);
+    isUndeclared = delivery.equals(MIXED) || delivery.equals(CHANGING);
+    boolean hasJobs = delivery.equals("jobs") || isUndeclared;
     this.partitions = List.of(hasJobs ? "Default" : "p", "q");
     this.openMax = pick(List.of(PlanHeaders.NO_LIMIT, PlanHeaders.NO_LIMIT, 6));
-    mode = delivery.equals(CHANGING) ? pick(List.of("span", "jobs")) : delivery;
+    Stream.concat(GROUPS.stream(), Stream.of(DEVICE))
+        .forEach(
+            group -> modes.put(group, isUndeclared ? pick(List.of("span", "jobs")) : delivery));
     var promises = configure();
     for (var partition : partitions) {
       stored.put(partition, new LinkedHashSet<>());
@@ -113,7 +121,7 @@ final class RandomClients {
       options.put("retentionEnabled", true).put("completedRetentionSeconds", 3);
     }
     var promises = new DeliveryModel.Promises(0, 0, 0);
-    if (!delivery.equals("span") && !delivery.equals(CHANGING)) {
+    if (!delivery.equals("span") && !isUndeclared) {
       int rateSeconds = 1 + random.nextInt(3);
       promises =
           new DeliveryModel.Promises(
@@ -139,8 +147,8 @@ final class RandomClients {
     isChanging = true;
     try {
       history.engine().configure(tenant, QUEUE, null, null, options, false);
-      history.note("changed from " + mode + " to " + wanted);
-      mode = wanted;
+      GROUPS.forEach(group -> history.note("changed from " + modes.get(group) + " to " + wanted));
+      modes.replaceAll((_, _) -> wanted);
     } catch (OptionRefusedException refusal) {
       assertTrue(refusal.isQueueInUse(), refusal.getMessage());
     }
@@ -163,7 +171,7 @@ final class RandomClients {
       if (pushed.isEmpty() || random.nextInt(8) > 0) {
         var partition = pick(partitions);
         var text = prefix(partition) + pushed.size();
-        int delaySeconds = random.nextInt(12) == 0 ? pick(List.of(2, 6)) : 0;
+        int delaySeconds = drawDelaySeconds();
         var payload = Slice.utf8('"' + text + '"');
         pushed.add(
             new PushItem(
@@ -174,6 +182,14 @@ final class RandomClients {
       }
     }
     return items;
+  }
+
+  /** A job that waits over 5 s is deferred, which must work across modes and their changes. */
+  private int drawDelaySeconds() {
+    if (isUndeclared) {
+      return random.nextInt(5) == 0 ? pick(List.of(2, 6, 20)) : 0;
+    }
+    return random.nextInt(12) == 0 ? pick(List.of(2, 6)) : 0;
   }
 
   private void push(List<PushItem> items) {
@@ -212,7 +228,7 @@ final class RandomClients {
         PopRequests.plain(
             tenant, QUEUE, partition, null, null, group, batch, width, false, waitMs, 0, false,
             null);
-    var chosen = mode.equals("jobs") ? PopRequests.choosingJobs(request) : request;
+    var chosen = modes.get(group).equals("jobs") ? PopRequests.choosingJobs(request) : request;
     var named = PopRequests.withDrawnLeaseId(chosen, random);
     var ticket = history.engine().pop(PopRequests.withOpenMax(named, openMax));
     openPops.add(ticket);
@@ -236,7 +252,7 @@ final class RandomClients {
     byPartition.forEach((partition, got) -> {
       history.note(group + " " + got);
       var accounting = ledgers.get(group + partition);
-      var modeThere = modeIn(partition, result.claims().getFirst().delivery());
+      var modeThere = modeIn(group, partition, result.claims().getFirst().delivery());
       accounting.delivered(got, !modeThere.equals("shared"), history.lastCommitMs(), LEASE_MS);
       if (undelivered) {
         got.forEach(accounting::givenBack);
@@ -250,13 +266,14 @@ final class RandomClients {
   }
 
   /** A pop may be served in the very commit of a change, so there its response tells the mode. */
-  private String modeIn(String partition, String claimed) {
-    var ofQueue = claimed == null ? "span" : claimed;
-    assertTrue(ofQueue.equals(mode) || isChanging, "delivered as " + ofQueue + ", not " + mode);
-    if (ofQueue.equals("jobs")) {
+  private String modeIn(String group, String partition, String claimed) {
+    var mode = modes.get(group);
+    var ofGroup = claimed == null ? "span" : claimed;
+    assertTrue(ofGroup.equals(mode) || isChanging, "delivered as " + ofGroup + ", not " + mode);
+    if (ofGroup.equals("jobs")) {
       return partition.equals("Default") ? "shared" : "ordered";
     }
-    return ofQueue;
+    return ofGroup;
   }
 
   /** A consumer disconnects before its pop's response. */

@@ -28,13 +28,15 @@ class SimulationTest {
     Seeds.run(delivery, HISTORIES, seed -> RandomHistory.run(seed, delivery, PlantedFault.NONE));
   }
 
-  @Test
-  void everyPromiseHoldsInEachPartitionOfAJobsQueue() {
-    Seeds.run("jobs", HISTORIES / 4, seed -> RandomHistory.run(seed, "jobs", PlantedFault.NONE));
+  @ParameterizedTest
+  @ValueSource(strings = {"jobs", RandomClients.MIXED})
+  void everyPromiseHoldsInEachPartitionOfAJobsGroupAlsoBesideSpans(String delivery) {
+    Seeds.run(
+        delivery, HISTORIES / 4, seed -> RandomHistory.run(seed, delivery, PlantedFault.NONE));
   }
 
   @Test
-  void everyPromiseHoldsWhileTheFirstConsumerChoosesTheModeAndDeclarationsChangeIt() {
+  void everyPromiseHoldsWhileEachGroupChoosesItsModeAndDeclarationsChangeIt() {
     var changes = new ConcurrentSkipListSet<String>();
     Seeds.run(
         RandomClients.CHANGING,

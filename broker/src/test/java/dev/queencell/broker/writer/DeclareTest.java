@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import static dev.queencell.broker.writer.SimulatedQueue.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Declared;
 import dev.queencell.broker.engine.Declarer;
 import dev.queencell.broker.engine.PopRequests;
@@ -119,8 +120,11 @@ class DeclareTest {
   @Test
   void aDeclarationIsComparedWithTheValuesInForce() {
     queue.configure("'delivery':'shared'");
-    assertEquals(List.of(), declare("'retryLimit':10,'retryDelay':1000,'retryDelayMax':60000"));
     assertEquals(List.of("retryDelayMax"), declare("'retryDelay':1000"), "it would stop doubling");
+    assertEquals(List.of(), declare("'retryLimit':10,'retryDelay':1000,'retryDelayMax':60000"));
+
+    queue.configure("'delivery':'ordered'");
+    assertEquals(10, queue.view().options().retryLimit(), "an accepted value is stored");
   }
 
   @Test
@@ -137,10 +141,15 @@ class DeclareTest {
       delimiter = '|',
       quoteCharacter = '"',
       value = {"'delivery':'span'|span|3", "'retryLimit':3|jobs|3", "'delivery':'jobs'|jobs|10"})
-  void whatHeldBeforeAWorkersChoiceCanStillBeDeclared(String options, String mode, int retries) {
+  void onlyAWorkerDeclaresWhatAnotherFirstPopWouldHaveChosen(
+      String options, String mode, int retries) {
     queue.configure("'leaseTime':9");
     work();
 
+    var before = queue.view().options();
+    assertEquals(1, declare(Declarer.PARTNER, "shop.orders", options).size());
+    assertEquals(before, queue.view().options());
+    assertEquals(List.of(), declare(options));
     assertEquals(List.of(), declare(Declarer.PARTNER, "shop.orders", options));
     assertEquals(mode, queue.view().options().delivery());
     assertEquals(retries, queue.view().options().retryLimit());
@@ -155,6 +164,14 @@ class DeclareTest {
 
     work();
     assertEquals("span", queue.view().options().delivery());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "jobs"})
+  void noDeclarationChangesAGroupBesideOneOfSpans(String mode) {
+    queue.ack(queue.pop(1), AckStatus.COMPLETED);
+    work();
+    assertEquals(List.of("delivery"), declare("'delivery':'" + mode + "'"));
   }
 
   /** A worker completes the queue's message. */

@@ -35,7 +35,7 @@ class DevelopmentTargetsTest {
   private void setTargetAndPush(int messages) {
     simulation.skipInvariants();
     deliverer.setTarget(10);
-    queue.push(Collections.nCopies(messages, "m").toArray(String[]::new));
+    queue.pushTo("Default", 0, Collections.nCopies(messages, "m").toArray(String[]::new));
   }
 
   @ParameterizedTest
@@ -66,7 +66,7 @@ class DevelopmentTargetsTest {
     assertTrue(calls > 2 * 140 && calls <= 4 * 140, calls + " calls");
     assertEquals(0, queue.view().deadLetters());
 
-    queue.push("new");
+    queue.pushTo("Default", 0, "new");
     assertTrue(deliverer.deliver(1, TWO_SECONDS, _ -> Outcome.COMPLETED) > 0);
     deliverer.deliver(2, HOUR, _ -> Outcome.COMPLETED);
     assertEquals(0, queue.view().pending());

@@ -10,7 +10,6 @@ import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.storage.Caller;
 import dev.queencell.broker.storage.Rows.GroupRow;
 import dev.queencell.broker.storage.Rows.PagingRow;
-import dev.queencell.broker.storage.Rows.QueueRow;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import java.time.Duration;
 import java.util.Arrays;
@@ -119,22 +118,11 @@ class EarlierFormatsTest extends PagingFixture {
     simulation.unload(TENANT);
     var state = new PagingRow(QUEUE_ID, HexFormat.of().parseHex(REGIONS_STATE), REGIONS_TIMES);
     simulation.storage.plantPaging(state, LongStream.rangeClosed(3, 6));
-    simulation.storage.changeQueues(TENANT, EarlierFormatsTest::markedByTheMigration);
+    simulation.storage.changeOptions(TENANT, EarlierFormatsTest::markedByTheMigration);
   }
 
-  private static QueueRow markedByTheMigration(QueueRow row) {
-    var options = OptionsJson.write(OptionsJson.upgraded(OptionsJson.read(row.optionsJson()), -1));
-    return new QueueRow(
-        row.id(),
-        row.tenant(),
-        row.name(),
-        row.namespace(),
-        row.task(),
-        options,
-        row.createdAtMicros(),
-        row.slots(),
-        row.hashSlots(),
-        row.awaited());
+  private static String markedByTheMigration(String options) {
+    return OptionsJson.write(OptionsJson.upgraded(OptionsJson.read(options), -1));
   }
 
   @Test
@@ -181,7 +169,7 @@ class EarlierFormatsTest extends PagingFixture {
     queue.pushTo("order-1", 0, "1");
     drain("billing");
     simulation.unload(TENANT);
-    simulation.storage.changeQueues(TENANT, EarlierFormatsTest::markedByTheMigration);
+    simulation.storage.changeOptions(TENANT, EarlierFormatsTest::markedByTheMigration);
 
     queue.pushTo("order-1", 0, "2");
     assertEquals(List.of(2), drain("billing"));
@@ -206,7 +194,7 @@ class EarlierFormatsTest extends PagingFixture {
     drain("billing");
     simulation.pass(Duration.ofSeconds(1));
     simulation.unload(TENANT);
-    simulation.storage.changeQueues(TENANT, EarlierFormatsTest::markedByTheMigration);
+    simulation.storage.changeOptions(TENANT, EarlierFormatsTest::markedByTheMigration);
     assertEquals(1, queue.view().retained());
     skip(Duration.ofMinutes(11));
     assertEquals(1, queue.view().retained());
@@ -229,13 +217,14 @@ class EarlierFormatsTest extends PagingFixture {
         row.mode(),
         row.subscribedFromMicros(),
         row.conflation(),
+        row.choseJobs(),
         row.seeded(),
         row.createdAtMicros() + 60_000_000);
   }
 
-  /** Cuts off the mark, and the epoch of 0 behind it. */
+  /** Cuts off the mark, and the two groups' epochs of 0 behind it. */
   private static PagingRow withoutItsEndMark(PagingRow row) {
-    var state = Arrays.copyOf(row.state(), row.state().length - 2);
+    var state = Arrays.copyOf(row.state(), row.state().length - 3);
     return new PagingRow(row.queueId(), state, row.times());
   }
 

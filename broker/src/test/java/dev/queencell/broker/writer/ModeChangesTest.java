@@ -16,6 +16,7 @@ import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -85,27 +86,11 @@ class ModeChangesTest {
     assertEquals("jobs", mode());
   }
 
-  @Test
-  void anyOtherFirstPopChoosesSpanAlsoForTheGroupsAfterIt() {
-    queue.push("a");
-    queue.pop(1);
-    new GroupCalls(simulation.engine().calls())
-        .delete(queue.tenant(), PopRequest.QUEUE_MODE, "q", true);
-    work(1);
-    assertEquals("span", mode());
-    assertEquals(3, queue.view().options().retryLimit());
-  }
-
   @ParameterizedTest
   @ValueSource(strings = {"'delivery':'span'", "'windowBuffer':1", "'leaseDurability':'relaxed'"})
-  void optionsThatNeedSpanOutrankAWorkerWhicheverComesFirst(String options) {
+  void optionsThatNeedSpanOutrankALaterWorker(String options) {
     queue.configure(options);
     work(1);
-    assertEquals("span", mode());
-
-    simulation.engine().deleteQueue(queue.tenant(), "q");
-    work(1);
-    queue.configure(options);
     assertEquals("span", mode());
   }
 
@@ -192,6 +177,59 @@ class ModeChangesTest {
     queue.push("c", "d");
     assertEquals(List.of("c"), texts(queue.pop(1)));
     assertEquals(List.of(), queue.pop(1));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"shared, jobs, p", "shared, ordered, p", "jobs, ordered, Default"})
+  void aDelayedJobKeepsItsPlaceAfterAChangeToAModeWithOrder(
+      String before, String after, String partition) {
+    queue.configure("'delivery':'" + before + "'").pushTo(partition, 1, "earlier");
+    simulation.pass(Duration.ofSeconds(2));
+    queue.ack(queue.pop(1), AckStatus.COMPLETED);
+    queue.configure("'delivery':'" + after + "'").pushTo(partition, 0, "reserve");
+    queue.pushTo(partition, 60, "charge");
+    queue.pushTo(partition, 0, "ship");
+    queue.ack(queue.pop(1), AckStatus.FAILED);
+    simulation.pass(Duration.ofSeconds(2));
+    queue.ack(queue.pop(1), AckStatus.COMPLETED);
+
+    assertEquals(List.of(), queue.pop(9));
+    simulation.pass(Duration.ofSeconds(60));
+    assertEquals(List.of("charge", "ship"), texts(queue.pop(9)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aJobThatRelease3HasDeferredInAPartitionWithOrderComes(boolean pagesOut) {
+    simulation.restartWith(pagesOut ? WITH_BACKLOGS : PagingSizes.USUAL);
+    queue.configure("'delivery':'shared'").pushTo("p", 600, "stranded");
+    queue.pop(1);
+    simulation.pass(Duration.ofSeconds(30));
+    simulation.unload(queue.tenant());
+    simulation.storage.changeOptions(queue.tenant(), json -> json.replace("shared", "jobs"));
+
+    assertEquals(List.of(), queue.pop(1));
+    assertEquals("jobs", mode());
+    simulation.pass(Duration.ofSeconds(571));
+    assertEquals(List.of("stranded"), texts(queue.pop(1)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aChangeThatOnlyDropsOrderNeedsNoDraining(boolean pagesOut) {
+    simulation.restartWith(pagesOut ? WITH_BACKLOGS : PagingSizes.USUAL);
+    queue.configure("'delivery':'jobs','retryDelay':600000").push("failed", "behind");
+    queue.ack(queue.pop(1), AckStatus.FAILED);
+    queue.pushTo(DEFAULT, 600, "later");
+    simulation.pass(Duration.ofMinutes(1));
+
+    queue.configure("'delivery':'shared'");
+    var behind = queue.pop(9);
+    assertEquals(List.of("behind"), texts(behind));
+    queue.ack(behind, AckStatus.COMPLETED);
+    simulation.pass(Duration.ofMinutes(10));
+    var rest = Stream.of(queue.pop(9), queue.pop(9)).flatMap(List::stream).toList();
+    assertEquals(List.of("failed", "later"), sorted(rest));
   }
 
   @Test

@@ -13,7 +13,6 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TenantLimits;
-import dev.queencell.broker.storage.Rows.QueueRow;
 import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
@@ -496,20 +495,7 @@ class ResidencyTest {
   }
 
   private void storeOptions(SimulatedQueue queue, String json) {
-    simulation.storage.changeQueues(
-        queue.tenant(),
-        row ->
-            new QueueRow(
-                row.id(),
-                row.tenant(),
-                row.name(),
-                "",
-                "",
-                json,
-                row.createdAtMicros(),
-                row.slots(),
-                row.hashSlots(),
-                false));
+    simulation.storage.changeOptions(queue.tenant(), _ -> json);
   }
 
   @Test

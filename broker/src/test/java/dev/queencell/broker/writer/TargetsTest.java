@@ -45,7 +45,8 @@ class TargetsTest {
   }
 
   private void push(int messages, String text) {
-    queue.push(IntStream.range(0, messages).mapToObj(_ -> text).toArray(String[]::new));
+    queue.pushTo(
+        "Default", 0, IntStream.range(0, messages).mapToObj(_ -> text).toArray(String[]::new));
   }
 
   private State state() {
@@ -217,14 +218,14 @@ class TargetsTest {
   private void startASlowCall() {
     queue.configure("'delivery':'shared','leaseTime':900");
     deliverer.setTarget(10);
-    queue.push("slow");
+    queue.pushTo("Default", 0, "slow");
     assertEquals(1, deliverer.pop().size());
   }
 
   @Test
   void fiveRefusalsOfOneCallAtATimeMakeTheRestsLong() {
     deliverer.setTarget(10);
-    queue.push("m");
+    queue.pushTo("Default", 0, "m");
     assertEquals(1, deliverer.deliver(_ -> Outcome.BUSY));
     for (int restMs : List.of(250, 500, 1_000, 2_000, 10_000, 10_000)) {
       assertEquals(restMs < 10_000 ? State.HEALTHY : State.FAILING, state());
@@ -236,7 +237,7 @@ class TargetsTest {
   @Test
   void aBusyTargetRestsAsToldAlsoThroughACrash() {
     deliverer.setTarget(1);
-    queue.push("m");
+    queue.pushTo("Default", 0, "m");
     deliverer.end(deliverer.pop().getFirst(), Outcome.BUSY, 60);
     simulation.kill();
     var parked = deliverer.startPop(100_000);
@@ -291,7 +292,7 @@ class TargetsTest {
   void aTargetIsStoppedAfterThreeUnreachableDaysAndKeepsItsMessages() {
     simulation.skipInvariants();
     deliverer.setTarget(1);
-    queue.push("m");
+    queue.pushTo("Default", 0, "m");
     deliverer.deliver(71, HOUR, _ -> Outcome.UNSENT);
     assertEquals(State.FAILING, state());
     deliverer.deliver(1, HOUR, _ -> Outcome.UNSENT);
@@ -369,7 +370,7 @@ class TargetsTest {
   @Test
   void aTargetWithOneCallAtATimeWaitsForItsCutCallAlsoAfterAPut() {
     deliverer.setTarget(2);
-    queue.push("cut");
+    queue.pushTo("Default", 0, "cut");
     deliverer.cut(deliverer.pop().getFirst(), 20);
     deliverer.setTarget(1);
     queue.pushTo("another", 0, "other");
@@ -382,7 +383,7 @@ class TargetsTest {
   void aListingWithoutAPopIsRepeatedEverMoreRarely() {
     simulation.restartUnloadingAtOnce(true);
     deliverer.setTarget(1);
-    queue.push("m");
+    queue.pushTo("Default", 0, "m");
     int listings = 0;
     for (int second = 0; second < 100; second++) {
       while (deliverer.isListed()) {
@@ -405,7 +406,7 @@ class TargetsTest {
   @Test
   void aProxyThatStartsGetsAtOnceTheListingsThatItsPredecessorLeftUnanswered() {
     deliverer.setTarget(1);
-    queue.push("m");
+    queue.pushTo("Default", 0, "m");
     ignoreListings();
     deliverer.restart();
     assertEquals(1, deliverer.deliver(_ -> Outcome.COMPLETED));
@@ -414,7 +415,7 @@ class TargetsTest {
   @Test
   void aProxyThatStartsLoadsNoTenantForAnUnansweredListing() {
     deliverer.setTarget(1);
-    queue.push("m");
+    queue.pushTo("Default", 0, "m");
     ignoreListings();
     simulation.unload(queue.tenant());
     deliverer.restart();
@@ -426,7 +427,7 @@ class TargetsTest {
   @Test
   void aFailingTargetKeepsItsBackoffWhenAProxyStarts() {
     deliverer.setTarget(1);
-    queue.push("m");
+    queue.pushTo("Default", 0, "m");
     deliverer.deliver(100, SECOND, _ -> Outcome.UNSENT);
     while (deliverer.deliver(_ -> Outcome.UNSENT) == 0) {
       simulation.pass(SECOND);
@@ -439,7 +440,7 @@ class TargetsTest {
   void neitherAnIdleTargetNorOneWithoutADelivererLoadsItsTenant() {
     simulation.restartUnloadingAtOnce(true);
     deliverer.setTarget(1);
-    queue.push("m");
+    queue.pushTo("Default", 0, "m");
     var loads = new int[1];
     simulation.listen(
         new Simulation.Listener() {
@@ -465,7 +466,7 @@ class TargetsTest {
   @EnumSource(names = {"UNSENT", "GATEWAY", "GONE"})
   void theStallOfAFailingTargetIsNotOneWithoutConsumers(Outcome failure) {
     deliverer.setTarget(1);
-    queue.push("m");
+    queue.pushTo("Default", 0, "m");
     deliverer.deliver(40, Duration.ofSeconds(10), _ -> failure);
     var group =
         new Groups(simulation.engine().calls()).list(queue.tenant(), null).toList().getFirst();

@@ -245,6 +245,11 @@ class MoveIT {
         .forEach(text -> acme.push("jobs", "p", text));
     var jobs = acme.getOk("pop/queue/jobs?batch=2").get("messages");
     acknowledge(acme, jobs.get(1), "completed");
+    acme.push("mixed", "Default", "first");
+    acme.getOk("pop/queue/mixed?autoAck=true&defaultDelivery=jobs");
+    acme.getOk("pop/queue/mixed?autoAck=true&consumerGroup=log");
+    acme.postOk("push", "{'items':[{'queue':'mixed','payload':'later','delaySeconds':3600}]}");
+    acme.push("mixed", "Default", "now");
     var files = Stream.generate(MoveIT::largeText).limit(4).toList();
     for (var text : files) {
       acme.postOk("push", "{'items':[{'queue':'files','payload':'%s'}]}".formatted(text));
@@ -261,6 +266,8 @@ class MoveIT {
     assertEquals(files, acme.take("files"));
     assertEquals(List.of("third"), acme.take("jobs"));
     acknowledge(acme, jobs.get(0), "completed");
+    assertEquals(List.of("now"), acme.take("mixed"));
+    assertEquals(204, acme.get("pop/queue/mixed?consumerGroup=log").status(), "a span waits");
     assertEquals("duplicate", acme.push("orders", "p", "done").at("/0/status").asString());
     assertEquals("queued", acme.push("orders", "p", "new").at("/0/status").asString());
     assertEquals(List.of("unread", "new"), acme.take("orders"));

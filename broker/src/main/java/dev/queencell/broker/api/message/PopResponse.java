@@ -137,6 +137,9 @@ final class PopResponse {
         && result.claims().stream().allMatch(PopResult.Claim::allowsPrefetch)) {
       out.field("prefetch").bool(true);
     }
+    if (result.policy().undeclaredSpan()) {
+      out.field("undeclaredSpan").bool(true);
+    }
     if (result.policy().conflation()) {
       out.field("conflation").bool(true);
     }

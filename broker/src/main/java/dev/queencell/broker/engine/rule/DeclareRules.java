@@ -68,41 +68,23 @@ public final class DeclareRules {
   }
 
   /**
-   * The options that a declaration changes. A consumer's choice of the mode must not make it fail,
-   * so unless the queue is "span" for good, this takes the choice under which fewest differ.
+   * The options that a declaration changes. A consumer's choice of the mode must not make a
+   * worker's declaration fail, so for that this takes the choice under which fewest differ. For
+   * other callers, a difference for any present or future group counts.
    */
-  public static List<String> changed(QueueOptions before, QueueOptions after) {
-    return isModeOpen(before)
-        ? underEachChoice(before, after).min(Comparator.comparingInt(List::size)).orElseThrow()
-        : differing(before, after);
+  public static List<String> changed(Declarer declarer, QueueOptions before, QueueOptions after) {
+    if (declarer == Declarer.WORKER && isModeOpen(before)) {
+      return Stream.of(QueueOptions.DELIVERY_SPAN, QueueOptions.DELIVERY_JOBS)
+          .map(mode -> differing(choosing(before, mode), choosing(after, mode)))
+          .min(Comparator.comparingInt(List::size))
+          .orElseThrow();
+    }
+    var forJobs = differing(OptionsJson.ofJobs(before), OptionsJson.ofJobs(after));
+    return Stream.concat(differing(before, after).stream(), forJobs.stream()).distinct().toList();
   }
 
-  /**
-   * Whether a declaration without a change sets the mode, or a value that depends on its choice.
-   */
-  public static boolean overridesChoice(QueueOptions before, QueueOptions after) {
-    return (after.declaresDelivery() && !before.declaresDelivery())
-        || (isModeOpen(before) && underEachChoice(before, after).anyMatch(one -> !one.isEmpty()));
-  }
-
-  private static Stream<List<String>> underEachChoice(QueueOptions before, QueueOptions after) {
-    return Stream.of(QueueOptions.DELIVERY_SPAN, QueueOptions.DELIVERY_JOBS)
-        .map(mode -> differing(choosing(before, mode), choosing(after, mode)));
-  }
-
-  /**
-   * Whether a caller may declare "shared" or "ordered", or end a mode that clients rely on.
-   *
-   * @param hasGroups whether consumers would notice
-   */
-  public static boolean mayChangeMode(Declarer declarer, QueueOptions before, boolean hasGroups) {
-    return hasGroups
-        ? declarer == Declarer.WORKER && isModeOpen(before)
-        : !before.declaresDelivery();
-  }
-
-  /** Neither a declaration nor a consumer that expects spans has settled the mode. */
-  private static boolean isModeOpen(QueueOptions options) {
+  /** Neither a declaration nor a choice of "span" has settled the queue's mode. */
+  public static boolean isModeOpen(QueueOptions options) {
     return !options.declaresDelivery()
         && !QueueOptions.DELIVERY_SPAN.equals(options.chosenDelivery());
   }

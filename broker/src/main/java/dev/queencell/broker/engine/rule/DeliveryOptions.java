@@ -95,6 +95,15 @@ public final class DeliveryOptions {
         : null;
   }
 
+  /** Why a queue can't take the option that chooses its mode, beside a group of the other one. */
+  public static String choiceRefusal(QueueOptions options, String group, String delivery) {
+    var ofSpans = options.windowBuffer() > 0 ? "windowBuffer" : "leaseDurability \"relaxed\"";
+    var ofJobs = options.partitionRate() > 0 ? "partitionRate" : "partitionConcurrency";
+    return ("options.%s can't be combined with delivery \"%s\", which the consumer group %s has;"
+            + " send delivery \"%s\" too, to change all groups")
+        .formatted(options.needsSpans() ? ofSpans : ofJobs, delivery, group, options.delivery());
+  }
+
   /** Why a group of a queue can't conflate; null when it can. */
   public static String conflationRefusal(QueueOptions options) {
     return options.leasesSpans()

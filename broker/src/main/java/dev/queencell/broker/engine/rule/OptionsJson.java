@@ -17,7 +17,7 @@ import tools.jackson.databind.node.ObjectNode;
  * Converts queue options to and from their stored JSON, and applies the changes of a configure
  * call. A value sets an option, and {@code null} resets it to its default. An omitted option is
  * kept when the call merges, and reset when it replaces, except {@code delivery} and {@code
- * paused}. Nothing resets {@code delivery} once the queue has been popped.
+ * paused}. Nothing resets {@code delivery} beside a {@code chosenDelivery}.
  */
 public final class OptionsJson {
   private static final String PAUSED = "paused";
@@ -90,14 +90,16 @@ public final class OptionsJson {
     result.set(PAUSED, paused(current, changes.path(PAUSED)));
     result.set(PAUSER, pauser(current, result.get(PAUSED), changes.get(PAUSER)));
     var options = Json.mapper().treeToValue(result, QueueOptions.class);
-    if (options.needsSpans() && !options.declaresDelivery() && !options.leasesSpans()) {
+    if (options.needsSpans() && !options.declaresDelivery()) {
       options = choosing(options, QueueOptions.DELIVERY_SPAN); // As if the options had come first.
+    } else if (options.needsJobs()) {
+      options = ofJobs(options);
     }
     require(
         options.sqs() == null || options.delivery().equals(current.delivery()),
         "delivery of an SQS queue can't be changed");
     require(
-        options.target() == null || !options.leasesSpans(),
+        options.target() == null || !options.isSpanForAll(),
         "delivery can't be \"span\" while the queue has a target");
     DeliveryOptions.check(options, changes);
     return options;
@@ -175,6 +177,11 @@ public final class OptionsJson {
   /** A copy with another {@code chosenDelivery}. */
   public static QueueOptions choosing(QueueOptions options, String delivery) {
     return with(options, Collections.singletonMap(CHOSEN_DELIVERY, delivery));
+  }
+
+  /** The options with the mode "jobs", unless they have a mode. */
+  public static QueueOptions ofJobs(QueueOptions options) {
+    return options.hasMode() ? options : choosing(options, QueueOptions.DELIVERY_JOBS);
   }
 
   /** A copy with another {@code orphanedAtMicros}. */

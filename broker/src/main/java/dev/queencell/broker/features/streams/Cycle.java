@@ -114,7 +114,7 @@ final class Cycle implements TransactionParticipant {
 
   @Override
   public boolean decide(ParticipantContext context) {
-    misuse = queue == null ? null : context.cycleRefusal(queue);
+    misuse = queue == null ? null : context.cycleRefusal(queue, body.ack());
     error = body.problem() == null ? refusal(context) : body.problem();
     if (error != null || misuse != null) {
       return false;

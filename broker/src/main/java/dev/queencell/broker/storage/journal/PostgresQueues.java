@@ -72,6 +72,7 @@ record PostgresQueues(Connection session, Tx tx, SegmentReader segments) impleme
         row.getString("mode"),
         row.getLong("subscribed_from_micros"),
         row.getBoolean("conflation"),
+        row.getBoolean("chose_jobs"),
         row.getBoolean("seeded"),
         row.getLong("created_at_micros"));
   }

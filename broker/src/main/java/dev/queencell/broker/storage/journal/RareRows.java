@@ -98,8 +98,9 @@ final class RareRows {
         row.name(),
         row.registered(),
         row.mode(),
-        row.registered() ? row.subscribedFromMicros() : null,
+        row.registered() || row.subscribedFromMicros() != 0 ? row.subscribedFromMicros() : null,
         row.conflation(),
+        row.choseJobs(),
         row.seeded(),
         row.createdAtMicros());
   }

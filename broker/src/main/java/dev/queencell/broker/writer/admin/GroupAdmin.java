@@ -16,7 +16,6 @@ import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.OpenCommit;
-import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.queue.Seek;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
@@ -167,10 +166,11 @@ public record GroupAdmin(
     }
     growth.requireMemory(key.tenant(), queue.charge.ofCursors(key.group(), 0));
     var group = directory.soughtGroup(queue, key.group());
+    group.noteSeek(key.partition(), seek);
     if (seek.isByTime() && PagedQueue.of(queue).awaitsCleanup(group)) {
       return false;
     }
-    PagedQueue.of(queue).seek(group, seek.sinceMicros(), neverSkips(seek, queue));
+    PagedQueue.of(queue).seek(group, seek.sinceMicros(), neverSkips(seek, group));
     PartitionWalk.noteSeek(group, /* partition= */ null, seek);
     errors.forget(group, id -> !queue.partitionsById.containsKey(id));
     queue.size.recountSoon();
@@ -178,8 +178,8 @@ public record GroupAdmin(
   }
 
   /** Whether no cursor may move forward: a seek back drops no work, unless leases cover ranges. */
-  private static boolean neverSkips(Seek seek, Queue queue) {
-    return seek.back() && !queue.options().leasesSpans();
+  private static boolean neverSkips(Seek seek, Group group) {
+    return seek.back() && !group.options().leasesSpans();
   }
 
   /** Makes pops begin at the oldest partitions again, after the seek of a whole queue. */
@@ -218,6 +218,7 @@ public record GroupAdmin(
       var partition = queue == null ? null : queue.partitionsById.get(start.getKey());
       if (partition != null) {
         var group = directory.soughtGroup(queue, key.group());
+        group.noteSeek(key.partition(), seek);
         var cursor = partition.cursor(group);
         long committed = start.getValue() - 1;
         PartitionWalk.noteSeek(group, partition, seek);
@@ -232,7 +233,7 @@ public record GroupAdmin(
         boolean staysAtBeginning =
             cursor == null
                 && group.subscribes()
-                && (neverSkips(seek, queue)
+                && (neverSkips(seek, group)
                     || (committed < partition.firstOffset() && !group.isSeeding()));
         if (!staysAtBeginning) {
           var placed = cursor == null ? cursors.add(group, partition, committed) : cursor;

@@ -126,7 +126,7 @@ public record GroupStates(
         group.name,
         group.queue.key.name(),
         group.conflates(),
-        group.queue.options(),
+        group.options(),
         instantOf(commit.nowMicros()),
         subscription,
         group.consumers.count() + discovery.waitingFor(group),

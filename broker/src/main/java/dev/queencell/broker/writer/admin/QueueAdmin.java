@@ -13,6 +13,7 @@ import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.ModeChanges;
 import dev.queencell.broker.writer.pop.DiscoveryPops;
 import dev.queencell.broker.writer.queue.Encryption;
+import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Queue;
@@ -39,13 +40,13 @@ public record QueueAdmin(
   /** Creates or changes a queue. Omitted settings stay, unless the request says to replace all. */
   public QueueView configure(UUID tenant, QueueSettings sent) {
     var queue = directory.find(tenant, sent.queue());
-    var before =
-        queue == null
-            ? directory.withChoice(tenant, sent.queue(), directory.underPlan(tenant, DEFAULTS))
-            : queue.options();
-    var options = OptionsJson.apply(before, sent.options(), sent.replace());
+    var before = optionsOf(tenant, sent.queue());
+    var popped = directory.findPopped(tenant, sent.queue());
+    var options = applied(sent, before, popped);
     encryption.requireKeyFor(options);
-    checkDelivery(directory.findPopped(tenant, sent.queue()), options);
+    if (popped != null) {
+      popped.groups.values().forEach(group -> checkDelivery(group, options));
+    }
     boolean keeps = queue != null && !sent.replace();
     var newNamespace = sentOr(sent.namespace(), keeps ? queue.namespace() : "");
     var newTask = sentOr(sent.task(), keeps ? queue.task() : "");
@@ -58,33 +59,60 @@ public record QueueAdmin(
     return QueueViews.of(queue, commit.timeline());
   }
 
+  /** A queue's options, or for a missing one those that it would begin with. */
+  public QueueOptions optionsOf(UUID tenant, String name) {
+    var queue = directory.find(tenant, name);
+    return queue == null
+        ? directory.withChoice(tenant, name, directory.underPlan(tenant, DEFAULTS))
+        : queue.options();
+  }
+
+  /** The options after a call. None takes its declared mode from a queue that has been popped. */
+  private static QueueOptions applied(QueueSettings sent, QueueOptions before, Queue queue) {
+    var changes = sent.options();
+    var delivery = changes.path("delivery");
+    boolean resets = delivery.isNull() || (delivery.isString() && delivery.stringValue().isEmpty());
+    if (resets && queue != null && queue.poppedGroups().findAny().isPresent()) {
+      changes = changes.deepCopy().without("delivery");
+    }
+    return OptionsJson.apply(before, changes, sent.replace());
+  }
+
   /**
    * Configures a queue for a caller that may not administer it, wholly or not at all. An existing
    * queue may change only while it has the options that a first push gave it, and only in ways that
-   * the {@link DeclareRules} find harmless. Settings that it already has are always accepted.
+   * the {@link DeclareRules} find harmless. Settings that it already has are accepted, and stored.
    */
   public Declared declare(UUID tenant, QueueSettings sent, Declarer declarer) {
     var queue = directory.find(tenant, sent.queue());
-    var before = queue == null ? directory.underPlan(tenant, DEFAULTS) : queue.options();
-    var after = OptionsJson.apply(before, sent.options(), sent.replace());
-    var differing = new ArrayList<>(DeclareRules.changed(before, after));
+    var before = optionsOf(tenant, sent.queue());
+    var after = applied(sent, before, queue);
+    var differing = new ArrayList<>(DeclareRules.changed(declarer, before, after));
     differing.addAll(
         queue == null
             ? differingLabels("", "", sent)
             : differingLabels(queue.namespace(), queue.task(), sent));
+    if (queue != null && after.declaresDelivery() && !mayChangeMode(declarer, queue, after)) {
+      return new Declared.Refused(differing.isEmpty() ? List.of("delivery") : differing);
+    }
     boolean mayConfigure =
         queue == null
             ? DeclareRules.mayCreateWith(declarer, differing)
-            : QueueDirectory.hasImplicitOptions(queue)
-                && DeclareRules.mayChange(declarer, differing)
-                && (!differing.contains("delivery")
-                    || DeclareRules.mayChangeMode(declarer, before, !queue.groups.isEmpty()));
-    if (mayConfigure || (differing.isEmpty() && DeclareRules.overridesChoice(before, after))) {
-      return new Declared.Accepted(configure(tenant, sent));
-    }
-    return differing.isEmpty()
-        ? new Declared.Accepted(QueueViews.of(queue, commit.timeline()))
+            : differing.isEmpty()
+                || (QueueDirectory.hasImplicitOptions(queue)
+                    && DeclareRules.mayChange(declarer, differing));
+    return mayConfigure
+        ? new Declared.Accepted(configure(tenant, sent))
         : new Declared.Refused(differing);
+  }
+
+  private static boolean mayChangeMode(Declarer declarer, Queue queue, QueueOptions after) {
+    var before = queue.options();
+    if (queue.poppedGroups().noneMatch(group -> ModeChanges.affects(after, group))) {
+      return !before.declaresDelivery() || before.delivery().equals(after.delivery());
+    }
+    boolean hasSpanGroup = queue.poppedGroups().anyMatch(group -> group.options().leasesSpans());
+    return declarer == Declarer.WORKER && DeclareRules.isModeOpen(before) && !hasSpanGroup;
   }
 
   private static List<String> differingLabels(String namespace, String task, QueueSettings sent) {
@@ -143,19 +171,24 @@ public record QueueAdmin(
     discovery.wakeAllPops(queue.tenant());
   }
 
-  /** Refuses a change of {@code delivery} that the queue's groups don't allow. */
-  private void checkDelivery(Queue queue, QueueOptions options) {
-    if (queue == null || queue.options().delivery().equals(options.delivery())) {
+  /** Refuses options under which a group would have a mode that it can't take. */
+  private static void checkDelivery(Group group, QueueOptions options) {
+    if (!ModeChanges.affects(options, group)) {
       return;
     }
-    if (queue.groups.values().stream().anyMatch(group -> group.conflates())) {
+    var from = group.options().delivery();
+    var to = group.deliveryUnder(options);
+    if (group.hasPopped() && !options.declaresDelivery()) {
+      throw new OptionRefusedException(DeliveryOptions.choiceRefusal(options, group.name, from));
+    }
+    if (group.conflates()) {
       throw new OptionRefusedException(DeliveryOptions.conflationRefusal(options));
     }
-    var obstacle = modes.obstacle(queue, options);
+    var obstacle = ModeChanges.obstacle(group, options);
     if (obstacle != null) {
       throw OptionRefusedException.queueInUse(
-          "options.delivery can't change from \"%s\" to \"%s\" while %s"
-              .formatted(queue.options().delivery(), options.delivery(), obstacle));
+          "options.delivery can't change from \"%s\" to \"%s\" while the consumer group %s %s"
+              .formatted(from, to, group.name, obstacle));
     }
   }
 

@@ -75,7 +75,7 @@ public final class QueueViews {
         queue.namespace(),
         queue.task(),
         timeline.instant(queue.createdAtMicros()),
-        queue.options(),
+        queue.shownOptions(),
         queue.partitionCount(),
         retained,
         pending,

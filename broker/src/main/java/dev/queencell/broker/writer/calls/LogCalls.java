@@ -157,7 +157,7 @@ public record LogCalls(WriterCalls calls) {
         queue.key.name(),
         queue.namespace(),
         queue.task(),
-        queue.options(),
+        queue.jobsOptions(), // They tell whether to look for copies.
         PagedQueue.of(queue).purgedEpoch());
   }
 

@@ -280,7 +280,7 @@ public record Seeks(WriterCalls calls) {
     // The direction is irrelevant where leases cover ranges (spans): cursors go either way there.
     boolean needsSearch =
         isWholeQueue
-            && !queue.options().leasesSpans()
+            && !queue.optionsOf(key.group()).leasesSpans()
             && PagedQueue.of(queue).mayHavePassed(group, since);
     var partitions = queue.partitionsNamed(key.partition());
     boolean isByName = isWholeQueue && group != null && group.popsByName();

@@ -15,7 +15,7 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
- * Creates the cursors of consumer groups, each of its queue's {@link DeliveryMode}. To save memory
+ * Creates the cursors of consumer groups, each of its group's {@link DeliveryMode}. To save memory
  * and rows, a subscriber has no cursor in a partition that it has yet to read from its beginning;
  * {@link #findOrAddCursor} makes one. {@link Subscriptions} places those that start elsewhere. A
  * cursor at {@code firstOffset() - 1} gets all kept messages; at {@code nextOffset() - 1}, none.
@@ -23,11 +23,11 @@ import java.util.stream.Stream;
 public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, DeliveryMode jobs)
     implements Acknowledgements.Source {
   public DeliveryMode modeOf(GroupCursor cursor) {
-    return modeOf(cursor.partition);
+    return modeOf(cursor.group);
   }
 
-  private DeliveryMode modeOf(Partition partition) {
-    return partition.queue.options().leasesSpans() ? span : jobs;
+  private DeliveryMode modeOf(Group group) {
+    return group.options().leasesSpans() ? span : jobs;
   }
 
   @Override
@@ -36,15 +36,15 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
   }
 
   public GroupCursor add(Group group, Partition partition, long committed) {
-    var cursor = modeOf(partition).newCursor(group, partition, committed);
+    var cursor = modeOf(group).newCursor(group, partition, committed);
     group.rotation.added(cursor);
     return partition.addCursor(cursor);
   }
 
-  /** Replaces a cursor without leases or open messages by one of its queue's new mode. */
+  /** Replaces a cursor without leases or open messages by one of its group's new mode. */
   void convert(GroupCursor cursor) {
     var partition = cursor.partition;
-    var next = modeOf(partition).newCursor(cursor.group, partition, cursor.passed());
+    var next = modeOf(cursor).newCursor(cursor.group, partition, cursor.passed());
     reader.freeFetched(cursor);
     cursor.endSuspension();
     commit.replace(cursor, next);
@@ -82,7 +82,7 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
   public GroupCursor view(Group group, Partition partition) {
     var cursor = partition.cursor(group);
     return cursor == null && group.subscribes()
-        ? modeOf(partition).newCursor(group, partition, partition.firstOffset() - 1)
+        ? modeOf(group).newCursor(group, partition, partition.firstOffset() - 1)
         : cursor;
   }
 
@@ -93,7 +93,7 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
   static boolean needsCursorAtOnce(Group group, Partition partition) {
     return group.queue.isFifo()
         ? group.isQueueMode()
-        : group.queue.defersJobsIn(partition.name) && group.queue.charge.admitsSpareCursors();
+        : group.options().defersJobsIn(partition.name) && group.queue.charge.admitsSpareCursors();
   }
 
   /** Makes a cursor if {@code needsCursorAtOnce}; called after a load or a subscription. */

@@ -7,61 +7,88 @@ import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
+import java.util.HashMap;
 
 /**
- * Changes a queue's delivery mode, on the choice of its first consumer or on a declaration.
+ * Changes the delivery mode of consumer groups. A group has its queue's declared mode, else the one
+ * that a delayed job or an option has chosen for the queue, else the one of its own first pop.
  *
  * <p>A cursor without a lease and without open messages is only a position, which means the same in
- * every mode. So a mode changes only while that holds for each cursor that the change concerns, and
- * no finished message comes again, and no waiting one is skipped. Counts of failures begin anew.
+ * every mode. So a group's mode changes only while that holds for its cursors, or if it only gives
+ * up order. No finished message comes again, and no waiting one is skipped.
  *
  * <p>The two ways of delivery give the columns of a cursor's row different meanings. The commit
  * that stores the new mode therefore rewrites the cursors in memory, and a paged-out one is
- * converted when it is next read.
+ * converted when it is next read. Counts of failures begin anew.
  */
 public record ModeChanges(QueueDirectory directory, Cursors cursors) {
   /**
-   * Records the mode that a queue's first pop chooses; later pops choose nothing. The larger
-   * cursors of jobs may overdraw the tenant's memory, since a first consumer must always get in.
+   * A pop's group, created if need be. Its first pop fixes its own mode.
+   *
+   * <p>Deleting a queue's last group leaves its waiting messages to the next group, by a dated note
+   * in the queue. If that deletion was abandoned, the note is cleared (time 0): this group still
+   * pops, and so completes those messages itself.
    */
-  public void choose(Queue queue, PopRequest.Subscriber first) {
-    var options = queue.options();
-    if (options.chosenDelivery() != null) {
-      return;
+  public Group groupOf(Queue queue, PopRequest.Subscriber pop) {
+    var group = queue.groups.get(pop.group());
+    if (group == null || !group.hasPopped()) {
+      group = directory.group(queue, pop.group());
+      if (pop.choosesJobs() && !pop.conflation()) {
+        chooseJobs(group);
+      }
     }
-    var jobs = OptionsJson.choosing(options, QueueOptions.DELIVERY_JOBS);
-    if (first.choosesJobs()
-        && !first.conflation()
-        && options.mayBecomeJobs()
-        && obstacle(queue, jobs) == null) {
-      change(queue, queue.namespace(), queue.task(), jobs);
-      queue.groups.values().forEach(group -> group.cursors().forEach(GroupCursor::reconsider));
-    } else {
-      directory.storeOptions(queue, OptionsJson.choosing(options, QueueOptions.DELIVERY_SPAN));
+    if (group.isDeletionAbandoned()) {
+      directory.orphan(queue, /* atMicros= */ 0);
+    }
+    return group;
+  }
+
+  /**
+   * Makes a group without leases "jobs", unless its queue has a mode. The larger cursors may
+   * overdraw the tenant's memory, since a consumer must always get in.
+   */
+  public void chooseJobs(Group group) {
+    if (!group.queue.options().hasMode() && group.options().leasesSpans()) {
+      group.chooseJobs();
+      follow(group, QueueOptions.DELIVERY_SPAN);
     }
   }
 
-  /** Why a queue can't take the mode of other options now, and what to do; null when it can. */
-  public String obstacle(Queue queue, QueueOptions next) {
-    if (queue.partitionCount() == 0) {
-      return null; // Its groups have no cursors, even while a subscription is being placed.
+  /** Makes a queue "jobs" that has no mode, and whose groups have only sought. */
+  public void chooseJobs(Queue queue) {
+    change(queue, queue.namespace(), queue.task(), OptionsJson.ofJobs(queue.options()));
+  }
+
+  /** Whether other options would give a group another mode. */
+  public static boolean affects(QueueOptions next, Group group) {
+    return !group.deliveryUnder(next).equals(group.options().delivery());
+  }
+
+  /** Why a group can't take the mode of other options now, and what to do; null when it can. */
+  public static String obstacle(Group group, QueueOptions changed) {
+    var queue = group.queue;
+    var next = OptionsJson.choosing(changed, group.deliveryUnder(changed));
+    boolean isSpan = group.options().leasesSpans();
+    boolean dropsOrder =
+        next.delivery().equals(QueueOptions.DELIVERY_SHARED)
+            || group.options().delivery().equals(QueueOptions.DELIVERY_ORDERED);
+    if (queue.partitionCount() == 0 || (dropsOrder && !isSpan && !next.leasesSpans())) {
+      return null; // Without partitions it has no cursors, even while its subscription is placed.
     }
-    var groups = queue.groups.values();
-    if (queue.options().leasesSpans()) {
-      if (groups.stream().anyMatch(ModeChanges::holdsSpan)) {
-        return "a message is leased or waits for a retry; stop the consumers, and try again when"
-            + " their leases and retry delays have ended";
-      }
-    } else if (groups.stream().anyMatch(group -> needsDraining(group, next))) {
-      return "a consumer group has unfinished messages, perhaps delayed ones; stop the producers,"
-          + " and try again when each group has drained the queue";
+    if (isSpan && holdsSpan(group)) {
+      return "has a message that is leased or waits for a retry; stop the consumers, and try again"
+          + " when their leases and retry delays have ended";
+    }
+    if (!isSpan && needsDraining(group, next)) {
+      return "has unfinished messages, perhaps delayed ones; stop the producers, and try again when"
+          + " it has drained the queue";
     }
     boolean isBusy =
         queue.activity.hasWalkUnderWay()
-            || (!groups.isEmpty() && queue.pagedOut().hasOpenRows())
-            || groups.stream()
-                .anyMatch(group -> group.readsUnderWay() > 0 || group.isBeingDeleted());
-    return isBusy ? "a pop, a seek or a group's deletion is under way; try again" : null;
+            || (!isSpan && queue.pagedOut().hasOutdatedRows())
+            || group.readsUnderWay() > 0
+            || group.isBeingDeleted();
+    return isBusy ? "waits for a pop, a seek or a deletion that is under way; try again" : null;
   }
 
   /** Paged-out partitions have no leases, and their totals don't tell a retry from a delay. */
@@ -93,18 +120,24 @@ public record ModeChanges(QueueDirectory directory, Cursors cursors) {
    * {@linkplain GroupCursor#reconsider reconsider} them.
    */
   public void change(Queue queue, String namespace, String task, QueueOptions options) {
-    var before = queue.options();
+    var before = new HashMap<Group, String>();
+    queue.groups.values().forEach(group -> before.put(group, group.options().delivery()));
     queue.change(namespace, task, options);
     directory.write(queue);
-    if (options.delivery().equals(before.delivery())) {
+    queue.groups.values().forEach(group -> follow(group, before.get(group)));
+  }
+
+  /** Brings a group's cursors and pops in line with its mode, if that was another before. */
+  private void follow(Group group, String before) {
+    if (group.options().delivery().equals(before)) {
       return;
     }
-    for (var group : queue.groups.values()) {
-      if (options.leasesSpans() != before.leasesSpans()) {
-        group.cursors().forEach(cursors::convert);
-      }
-      queue.partitions.values().forEach(partition -> cursors.addIfNeeded(group, partition));
-      group.consumers.wakeAllPops();
+    if (group.options().leasesSpans() || before.equals(QueueOptions.DELIVERY_SPAN)) {
+      group.queue.pagedOut().convert(group);
+      group.cursors().forEach(cursors::convert);
     }
+    group.queue.partitions.values().forEach(partition -> cursors.addIfNeeded(group, partition));
+    group.cursors().forEach(GroupCursor::reconsider);
+    group.consumers.wakeAllPops();
   }
 }

@@ -55,7 +55,12 @@ public record Subscriptions(
       return;
     }
     boolean isNew = !group.isRegistered();
-    if (isNew) {
+    long soughtMicros = isNew ? group.subscribedFromMicros() : 0;
+    if (soughtMicros != 0 && !group.options().leasesSpans() && group.queue.hasCopies()) {
+      // It has sought as a span, so a seeding from that time makes up for the seek's backfill.
+      group.register(TIMESTAMP, soughtMicros, /* conflates= */ false);
+      isNew = false;
+    } else if (isNew) {
       fixStart.run();
     }
     seed(group, isNew);
@@ -88,9 +93,7 @@ public record Subscriptions(
 
   private void fixStart(Group group, PopRequest request) {
     boolean conflates =
-        request.subscriber().conflation()
-            && !group.isQueueMode()
-            && group.queue.options().leasesSpans();
+        request.subscriber().conflation() && !group.isQueueMode() && group.options().leasesSpans();
     if (request.subscribesToAll()) {
       group.register(Group.MODE_ALL, /* fromMicros= */ 0, conflates);
     } else if (request.subscriber().from() == null) {

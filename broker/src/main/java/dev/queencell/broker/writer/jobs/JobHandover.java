@@ -45,9 +45,9 @@ public record JobHandover(
     var walk =
         walk(
             group,
-            queue.options().leasesSpans() ? Stream.empty() : unplaced, // Spans have no copies.
+            group.options().leasesSpans() ? Stream.empty() : unplaced, // Spans have no copies.
             one -> needsBackfill(group, one) || Backfill.inherits(one.cursor(group)));
-    if (mayHavePagedSources(group, sinceMicros) || (group.inherits() && queue.defersJobs())) {
+    if (mayHavePagedSources(group, sinceMicros) || (group.inherits() && group.defersJobs())) {
       long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group);
       Predicate<Partition> hadCursorBefore =
           one ->
@@ -56,7 +56,7 @@ public record JobHandover(
       walk.addPagedOut(one ->
           !(isFirstTry && hadCursorBefore.test(one))
               && (needsBackfillSince(group, one, sinceMicros)
-                  || (queue.defersJobsIn(one.name)
+                  || (group.options().defersJobsIn(one.name)
                       && new DueTimes(one).hasOrphanedJobs(commit.timeline()))));
     }
     return new Plan() {
@@ -79,7 +79,9 @@ public record JobHandover(
 
   @Override
   public boolean needsBackfill(Group group, Partition partition) {
-    return group.queue.hasCopies() && Backfill.sources(group, partition).findAny().isPresent();
+    return group.queue.hasCopies()
+        && !group.options().leasesSpans()
+        && Backfill.sources(group, partition).findAny().isPresent();
   }
 
   private boolean needsBackfillSince(Group group, Partition partition, long sinceMicros) {
@@ -89,6 +91,7 @@ public record JobHandover(
   private static boolean mayHavePagedSources(Group group, long sinceMicros) {
     var paged = group.queue.pagedOut();
     return paged.totals().outliving() > 0
+        && !group.options().leasesSpans()
         && sinceMicros <= paged.newestMicros()
         && group.queue.groups.values().stream()
             .anyMatch(other -> other != group && paged.hasDeferred(other));
@@ -179,7 +182,7 @@ public record JobHandover(
         last.unreadPartitions() > 0
             || hasPagedOutBacklog
             || last.cursors().stream().anyMatch(GroupCursor::hasPending);
-    boolean mayHaveJobs = last.queue.defersJobs() && !last.queue.isSqs();
+    boolean mayHaveJobs = last.defersJobs() && !last.queue.isSqs();
     return hasBacklog // Only jobs and copies are inherited.
         ? firstTryMicros(last, mayHaveJobs || holdsCopies(last) ? commit.nowMicros() : 0)
         : 0;

@@ -152,8 +152,11 @@ final class Requeue {
     if (group.isSeeding() || holds(group, cursor.partition, copy.offset())) {
       return false;
     }
-    boolean wasBackfilled = // A backfill takes copies only from a cursor that defers.
-        group.subscribes() && group.subscribedFromMicros() <= createdAt && cursor.defers();
+    boolean wasBackfilled = // A backfill takes copies from a cursor that defers, and for no span.
+        group.subscribes()
+            && !group.options().leasesSpans()
+            && group.subscribedFromMicros() <= createdAt
+            && cursor.defers();
     // An older group has passed the message itself, if only by a seek. A younger one has got it if
     // its subscription covers it, but can't have completed it before it is due.
     return group.createdAtMicros <= createdAt

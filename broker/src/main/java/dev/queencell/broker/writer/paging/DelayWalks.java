@@ -94,7 +94,7 @@ public record DelayWalks(
     search(
         queue,
         paged.undeferredAfter,
-        partition -> queue.defersJobsIn(partition.name) && hasUndelivered(partition),
+        partition -> queue.jobsOptions().defersJobsIn(partition.name) && hasUndelivered(partition),
         next -> paged.undeferredAfter = next);
     return true;
   }

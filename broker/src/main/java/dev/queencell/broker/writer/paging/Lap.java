@@ -117,8 +117,7 @@ public final class Lap extends Rotation {
   /** Whether a search may pass any number of partitions whose messages are all delayed. */
   @Override
   public boolean maySearchLong() {
-    return PagedQueue.of(group.queue).hasDelayedBacklog(group)
-        || (group.queue.defersJobs() && isOn());
+    return PagedQueue.of(group.queue).hasDelayedBacklog(group) || (group.defersJobs() && isOn());
   }
 
   @Override

@@ -45,7 +45,7 @@ record PagedChanges(PagedQueue paged) {
     boolean mayKeepDeferred = hadDeferred && !endsAllDeferred(placement);
     record(group, placement, mayKeepDeferred);
     // In a queue that leases single messages, skipping messages counts as consuming them.
-    paged.of(group).hasConsumed |= skipsAll && !paged.queue.options().leasesSpans();
+    paged.of(group).hasConsumed |= skipsAll && !group.options().leasesSpans();
     sums.readByGroup.put(group, sums.stored);
     sums.outlivingByGroup.put(group, sums.outliving);
     if (hadDeferred) {
@@ -176,9 +176,6 @@ record PagedChanges(PagedQueue paged) {
         paged.searchJobsToDefer();
         long epoch = paged.beginEpoch(); // A changed retry delay ends all earlier backoffs.
         paged.resumedEpoch = options.hasBackoffOf(before) ? paged.resumedEpoch : epoch;
-        if (options.leasesSpans() != before.leasesSpans()) {
-          paged.convertedEpoch = epoch;
-        }
       }
       if (paged.queue.retention().allSeconds() != RetentionPolicy.of(before).allSeconds()) {
         searchOutdatedRows();

@@ -80,6 +80,9 @@ final class PagedGroup {
   /** No cursor is past a message of this time or later, so a seek to such a time can't go back. */
   long passedBeforeMicros;
 
+  /** The group's cursors of earlier epochs were written under another way of delivery. */
+  long convertedEpoch;
+
   /** The group has completed a message that was delivered from one of the partitions. */
   boolean hasConsumed;
 

@@ -94,9 +94,6 @@ public final class PagedQueue implements PagedOut {
   /** New options have ended the retry backoffs in the partitions of earlier epochs. */
   long resumedEpoch;
 
-  /** The cursors of earlier epochs were written under another way of delivery. */
-  long convertedEpoch;
-
   long newestMicros; // The time of the newest message that was ever paged out.
 
   /** Page-outs since {@link PagedRows#countLoaded} last ran, which keeps tenant loads fast. */
@@ -172,7 +169,8 @@ public final class PagedQueue implements PagedOut {
     return withWork;
   }
 
-  boolean hasOutdatedRows() {
+  @Override
+  public boolean hasOutdatedRows() {
     return !outdatedAfter.isEnd();
   }
 
@@ -336,7 +334,7 @@ public final class PagedQueue implements PagedOut {
 
   @Override
   public void searchJobsToDefer() {
-    if (count() > 0 && queue.defersJobs()) {
+    if (count() > 0 && queue.jobsOptions().defersJobsIn(QueueOptions.DEFAULT_PARTITION)) {
       // If a wrong wall clock made an outage seem longer, earlier delays end later by that excess.
       long excessMicros = LongStream.of(commit.timeline().excesses()).max().orElse(0);
       undeferredAfter = Position.before(nowMicros() - excessMicros);
@@ -369,8 +367,12 @@ public final class PagedQueue implements PagedOut {
   }
 
   @Override
-  public boolean hasOpenRows() {
-    return hasDeferred() || hasOutdatedRows();
+  public void convert(Group group) {
+    if (count() > 0 && groups.containsKey(group)) {
+      of(group).convertedEpoch = beginEpoch();
+      of(group).forgetDueTimes();
+      searchJobsToDefer();
+    }
   }
 
   @Override

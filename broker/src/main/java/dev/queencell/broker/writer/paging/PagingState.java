@@ -29,8 +29,8 @@ import java.util.stream.LongStream;
  *   <li>Format 6: release 0.5 has nothing more, and 0.6 has {@code withWork} and {@code
  *       resumedEpoch}. Release 0.7 adds an obsolete number and {@code includesUnready}.
  *   <li>Format 7: release 0.8 has the two values of {@code restoreReaders} in place of that number.
- *       Later releases add a flag, the end mark, which is true, and 3.0 adds {@code
- *       convertedEpoch}.
+ *       Later releases add a flag, the end mark, which is true, and then each group's {@code
+ *       convertedEpoch}. Release 3.0 has only one epoch, which holds for all groups.
  * </ul>
  */
 final class PagingState {
@@ -63,7 +63,7 @@ final class PagingState {
     out.flag(paged.isCounting() && paged.recount.scope == Recount.Scope.READERS);
     out.flag(paged.groups.values().stream().anyMatch(own -> own.ready.includesUnready()));
     out.flag(true); // The end mark, which tells this row from one of release 0.8.
-    out.number(paged.convertedEpoch);
+    paged.groups.values().forEach(own -> out.number(own.convertedEpoch));
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     times.add(paged.outdatedAfter.micros()).add(paged.undeferredAfter.micros());
     paged.groups.values().forEach(own -> times.add(own.delayedAfter.micros()));
@@ -145,7 +145,11 @@ final class PagingState {
     // Whether some group's laps must also read rows without paged_ready, which 0.6 never set.
     boolean includesUnready = !in.hasMore() || in.flag();
     boolean hasEndMark = in.hasMore() && in.flag();
-    paged.convertedEpoch = in.hasMore() ? in.number() : 0;
+    long convertedEpoch = 0;
+    for (var own : paged.groups.values()) {
+      convertedEpoch = in.hasMore() ? in.number() : convertedEpoch;
+      own.convertedEpoch = convertedEpoch;
+    }
     if (!hasEndMark && UpgradeGrace.isRunning(queue)) {
       // Release 0.8 kept too many completed messages in the grace period, and its COMPLETION walk
       // has passed them. So it starts over at the position of AGE, before which no message lies.

@@ -345,7 +345,7 @@ final class PartitionRead {
     if (row != null) {
       cursor.stored().takeRevision(row);
     }
-    if (row != null && partition.row.epoch() < paged.convertedEpoch) {
+    if (row != null && partition.row.epoch() < paged.of(group).convertedEpoch) {
       cursor.stored().takeOverRow(); // Only its position means the same to both ways of delivery.
       cursor.stored().markDiffersFromRow();
     } else if (row != null) {

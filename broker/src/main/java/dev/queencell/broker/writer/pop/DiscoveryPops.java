@@ -246,8 +246,7 @@ public final class DiscoveryPops {
     var found = new Findings();
     for (var queue : List.copyOf(directory.queuesOf(pop.tenant))) {
       if (mayServe(queue, pop.request)) {
-        modes.choose(queue, pop.request.subscriber());
-        var group = PopArrival.groupOf(directory, queue, pop.request);
+        var group = modes.groupOf(queue, pop.request.subscriber());
         subscriptions.registerOnce(group, pop.request);
         group.notePop();
         pop.noteFlagsOf(group);

@@ -64,14 +64,13 @@ public record PopArrival(
     }
     var refusal =
         request.subscriber().conflation()
-            ? DeliveryOptions.conflationRefusal(queue.options())
+            ? DeliveryOptions.conflationRefusal(queue.optionsOf(request.group()))
             : null;
     if (refusal != null) {
       pop.reject(HttpProblem.badRequest(refusal));
       return;
     }
-    modes.choose(queue, request.subscriber());
-    var group = groupOf(directory, queue, request);
+    var group = modes.groupOf(queue, request.subscriber());
     if (request.subscribes()) {
       subscriptions.registerOnce(group, request);
     } else {
@@ -84,19 +83,6 @@ public record PopArrival(
     var queue = directory.findPopped(request.tenant(), request.queue());
     var group = queue == null ? null : queue.groups.get(request.group());
     return group != null && group.isRegistered();
-  }
-
-  /**
-   * A pop's group, created if need be. Deleting a queue's last group leaves its waiting messages to
-   * the next group, by a dated note in the queue. If that deletion was abandoned, the note is
-   * cleared (time 0): this group still pops, and so completes those messages itself.
-   */
-  static Group groupOf(QueueDirectory directory, Queue queue, PopRequest request) {
-    var group = directory.group(queue, request.group());
-    if (group.isDeletionAbandoned()) {
-      directory.orphan(queue, /* atMicros= */ 0);
-    }
-    return group;
   }
 
   static boolean admitsLeases(Queue queue, PopRequest request) {

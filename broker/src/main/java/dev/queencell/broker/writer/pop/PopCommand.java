@@ -187,7 +187,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
 
   /** Notes a group's conflation policy and whether it is at its limit, for the pop's response. */
   void noteFlagsOf(Group asked) {
-    policy = policy.and(asked.conflates(), request);
+    policy = policy.and(asked.conflates(), asked.options(), request);
     limited |= asked.cursorsAtOpenLimit() > 0;
     asked.noteTerms(request.terms());
   }

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 /**
  * Appends messages to partitions in the commit that is being built. Pushes, transactions, timers,
@@ -36,7 +37,8 @@ public record Appends(
     DedupWindows dedup,
     QueueMinutes history, // Each queue's counts by minute, for charts.
     Disk disk,
-    StorageQuota quota) {
+    StorageQuota quota,
+    Consumer<Queue> chooseJobs) {
 
   public String missingKeyRefusal(Queue queue) {
     return encryption.missingKeyRefusal(queue.options());
@@ -85,7 +87,10 @@ public record Appends(
       Partition partition, UUID messageId, PushItem item, UUID traceId, TransactionKey key) {
     var queue = partition.queue;
     if (item.delaySeconds() > 0) {
-      directory.delaysMessages(partition);
+      if (partition.name.equals(PushItem.DEFAULT_PARTITION) && queue.delayChoosesJobs()) {
+        chooseJobs.accept(queue); // In that mode the message holds up no other.
+      }
+      directory.delaysMessages(queue);
       new DueTimes(partition).extendLastDue(item.delaySeconds(), commit);
     }
     var segment = partition.openSegment(commit);

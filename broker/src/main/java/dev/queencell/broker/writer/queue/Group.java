@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.broker.storage.Rows.GroupRow;
 import dev.queencell.platform.Counts;
 import java.util.ArrayList;
@@ -43,6 +44,7 @@ public final class Group {
 
   boolean conflation; // The group gets only the newest message of each partition.
 
+  boolean choseJobs; // Its own delivery mode is "jobs"; a mode of the queue outranks that.
   private long lastPopMicros; // When a pop last came or ended; 0 for unknown.
 
   private long lastAckMicros; // When an acknowledgement last came; 0 for unknown.
@@ -173,6 +175,7 @@ public final class Group {
     this.mode = row.mode();
     this.subscribedFromMicros = row.subscribedFromMicros();
     this.conflation = row.conflation();
+    this.choseJobs = row.choseJobs();
     this.rotation = features.rotation().apply(this);
     this.consumers = features.consumers().apply(this);
   }
@@ -188,8 +191,47 @@ public final class Group {
         mode,
         subscribedFromMicros,
         conflation,
+        choseJobs,
         isSeeded,
         createdAtMicros);
+  }
+
+  /** The queue's options, with this group's delivery mode and the defaults that follow it. */
+  public QueueOptions options() {
+    return choseJobs ? queue.jobsOptions : queue.options;
+  }
+
+  /** The group's delivery mode if its queue had other options. */
+  public String deliveryUnder(QueueOptions other) {
+    return choseJobs && !other.hasMode() ? QueueOptions.DELIVERY_JOBS : other.delivery();
+  }
+
+  /** False if only seeks have named the group. Its cursors are then spans, but it has no mode. */
+  public boolean hasPopped() {
+    return !mode.equals(MODE_SOUGHT);
+  }
+
+  /** Makes "jobs" the group's own mode for good. The caller converts its cursors. */
+  public void chooseJobs() {
+    choseJobs = true;
+    mode = hasPopped() ? mode : MODE_ALL;
+    queue.countJobsGroups(1);
+    commit.rows().groups.add(toRow());
+  }
+
+  /** Whether the group defers jobs in some partition; if so, it does in the default one. */
+  public boolean defersJobs() {
+    return options().defersJobsIn(QueueOptions.DEFAULT_PARTITION);
+  }
+
+  /** A span gets no backfill, so a whole queue's seek is kept for a first pop as jobs. */
+  public void noteSeek(String partition, Seek seek) {
+    boolean lacksBackfill = options().leasesSpans() && seek.sinceMicros() <= nowMicros();
+    long micros = lacksBackfill ? Math.max(1, seek.sinceMicros()) : 0;
+    if (partition == null && !hasPopped() && micros != subscribedFromMicros) {
+      subscribedFromMicros = micros;
+      commit.rows().groups.add(toRow());
+    }
   }
 
   // The subscription.
@@ -261,12 +303,12 @@ public final class Group {
 
   /** Whether the group has popped, but only partitions by name. It reads where it has a cursor. */
   public boolean popsByName() {
-    return !isRegistered() && !mode.equals(MODE_SOUGHT);
+    return !isRegistered() && hasPopped();
   }
 
   public void poppedByName() {
-    if (mode.equals(MODE_SOUGHT)) {
-      mode = MODE_ALL;
+    if (!isRegistered() && (!hasPopped() || subscribedFromMicros != 0)) {
+      setStart(MODE_ALL, /* fromMicros= */ 0);
       commit.rows().groups.add(toRow());
     }
   }

@@ -68,7 +68,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   }
 
   public QueueOptions options() {
-    return partition.queue.options;
+    return group.options();
   }
 
   public UUID tenant() {

@@ -36,8 +36,8 @@ public interface PagedOut {
     return totals().backlogOf(group).open().messages() > 0;
   }
 
-  /** Whether rows of open messages may be left, also of those that a seek or a purge has ended. */
-  boolean hasOpenRows();
+  /** Whether rows may be left of open messages that a seek or a purge has ended. */
+  boolean hasOutdatedRows();
 
   /** Whether a group has partitions whose next message was not due at their page-out. */
   boolean hasDelayedBacklog(Group group);
@@ -77,6 +77,9 @@ public interface PagedOut {
 
   /** Applies the queue's new options, by which messages may be due or expire sooner. */
   void optionsChanged(QueueOptions before);
+
+  /** Has a group's cursors converted to its new way of delivery when they are next read. */
+  void convert(Group group);
 
   /** Empties the partitions; returns the number of their messages. */
   long purge();

@@ -15,6 +15,7 @@ import dev.queencell.broker.storage.SlotRange;
 import dev.queencell.broker.storage.StoredSize;
 import dev.queencell.broker.writer.queue.TenantMeters.Counters;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -50,6 +51,8 @@ public final class Queue {
   String namespace; // This and the task are labels, by which a discovery pop selects queues.
   String task;
   QueueOptions options;
+  int jobsGroups; // The groups that have chosen "jobs" for themselves.
+  QueueOptions jobsOptions; // Their options: a copy if there are some, and no mode is set.
 
   public final FilledPartitions filled = new FilledPartitions();
 
@@ -114,12 +117,42 @@ public final class Queue {
     this.namespace = namespace;
     this.task = task;
     var before = options;
-    options = changed;
+    setOptions(changed);
     retention = RetentionPolicy.of(changed);
     segmentRing = retention.segmentRing();
     hashRing = retention.hashRing();
     widenSlots(SlotRange.of(segmentRing), SlotRange.of(hashRing));
     pagedOut.optionsChanged(before); // Before is null for a new queue.
+  }
+
+  void setOptions(QueueOptions changed) {
+    options = changed;
+    jobsOptions = jobsGroups == 0 ? changed : OptionsJson.ofJobs(changed);
+  }
+
+  void countJobsGroups(int more) {
+    boolean hadNone = jobsGroups == 0;
+    jobsGroups += more;
+    if (hadNone != (jobsGroups == 0)) {
+      setOptions(options);
+      charge.chargeSettings();
+    }
+  }
+
+  public Stream<Group> poppedGroups() {
+    return groups.values().stream().filter(Group::hasPopped);
+  }
+
+  /** The options of a group, or if there is none of that name, the queue's. */
+  public QueueOptions optionsOf(String groupName) {
+    var group = groups.get(groupName);
+    return group == null ? options : group.options();
+  }
+
+  /** The options that users see: a queue without a mode shows that of its oldest group. */
+  public QueueOptions shownOptions() {
+    var oldest = poppedGroups().min(Comparator.comparingLong(group -> group.id));
+    return oldest.map(Group::options).orElse(options);
   }
 
   void widenSlots(SlotRange segments, SlotRange hashes) {
@@ -257,26 +290,16 @@ public final class Queue {
     return copyBytes > 0 || pagedOut.hasDeferred();
   }
 
-  /** Whether the queue has had delayed jobs, and a partition lets later ones overtake them. */
-  public boolean defersJobsIn(String partition) {
-    return options.delaysMessages() && !options.keepsOrderIn(partition);
+  /** Whether a delayed job makes the queue "jobs", since no group is there to choose a mode. */
+  public boolean delayChoosesJobs() {
+    return !options.hasMode() && poppedGroups().findAny().isEmpty();
   }
 
-  /** Whether that holds for some partition; if so, it does for the default one. */
-  public boolean defersJobs() {
-    return defersJobsIn(QueueOptions.DEFAULT_PARTITION);
-  }
-
-  /** Whether a delayed job may make the queue "jobs"; a seek may have made cursors for spans. */
-  boolean delayChoosesJobs() {
-    return options.mayBecomeJobs() && groups.isEmpty();
-  }
-
-  /** Why the queue refuses an item whose delay would hold up others; null when it takes it. */
+  /** Why the queue refuses an item whose delay would hold up every group; null when it takes it. */
   public String delayRefusal(PushItem item) {
     return item.delaySeconds() == 0 || delayChoosesJobs()
         ? null
-        : DeliveryOptions.delayRefusal(options, item);
+        : DeliveryOptions.delayRefusal(jobsOptions, item);
   }
 
   /** Whether it is a standard SQS queue: the broker picks its partitions, and pages none out. */
@@ -348,6 +371,11 @@ public final class Queue {
 
   public QueueOptions options() {
     return options;
+  }
+
+  /** The options of the groups that lease single messages, if there are any. */
+  public QueueOptions jobsOptions() {
+    return jobsOptions;
   }
 
   public PagedOut pagedOut() {

@@ -30,6 +30,7 @@ public final class QueueCharge {
   public static final int DEFERRED_BYTES = 750;
 
   private static final int MESSAGE_CURSOR_BYTES = 300;
+  private static final int OPTIONS_BYTES = 400; // Without a target.
   private static final int SQS_BYTES = 300;
 
   /** A queue's span leases may take this much, however full the memory is. */
@@ -43,8 +44,9 @@ public final class QueueCharge {
   private final Queue queue;
   private final MemoryAccounting accounting;
   private long describedBytes; // The queue's name, namespace, task and options.
+  private long optionsCopyBytes; // The options of the groups that have chosen "jobs".
   private long nameBytes; // The names of its partitions and groups.
-  private int cursorBytes; // Of one cursor, by the queue's way of delivery.
+  private int cursorBytes; // Of one cursor of the queue's largest kind.
   private int registeredGroups; // The groups with a subscription.
   private long cursors;
 
@@ -74,7 +76,7 @@ public final class QueueCharge {
       return QUEUE_BYTES + GROUP_BYTES + described;
     }
     var now = queue.charge;
-    long moreForEachCursor = (long) cursorBytes(options) - now.cursorBytes;
+    long moreForEachCursor = (long) now.cursorBytes(options) - now.cursorBytes;
     return described - now.describedBytes + now.possibleCursors(0) * moreForEachCursor;
   }
 
@@ -100,8 +102,9 @@ public final class QueueCharge {
     return TARGET_BYTES + bytesOf(settings.url()) + bytesOf(settings.sealed()) + names;
   }
 
-  private static int cursorBytes(QueueOptions options) {
-    return options.leasesSpans() ? SPAN_CURSOR_BYTES : MESSAGE_CURSOR_BYTES;
+  private int cursorBytes(QueueOptions options) {
+    boolean hasOnlySpans = options.leasesSpans() && (options.hasMode() || queue.jobsGroups == 0);
+    return hasOnlySpans ? SPAN_CURSOR_BYTES : MESSAGE_CURSOR_BYTES;
   }
 
   public static long ofSqs(SqsOptions sqs) {
@@ -141,6 +144,8 @@ public final class QueueCharge {
 
   void chargeSettings() {
     describedBytes = describedBytes(queue.key.name(), queue.namespace, queue.task, queue.options);
+    boolean isCopy = !queue.jobsOptions.equals(queue.options);
+    optionsCopyBytes = isCopy ? OPTIONS_BYTES + ofTarget(queue.options.target()) : 0;
     cursorBytes = cursorBytes(queue.options);
     update();
   }
@@ -186,7 +191,7 @@ public final class QueueCharge {
    */
   public boolean admitsLeases(String group) {
     return heldBytes <= SPAN_LEASES_BYTES_MIN
-        || !queue.options.leasesSpans()
+        || !queue.optionsOf(group).leasesSpans()
         || (accounting.admitsOverdraft(/* bytes= */ 1)
             && !queue.activity.hasTooManyLeases(queue.groups.get(group)));
   }
@@ -239,6 +244,7 @@ public final class QueueCharge {
             ? 0
             : QUEUE_BYTES
                 + describedBytes
+                + optionsCopyBytes
                 + nameBytes
                 + (long) Math.max(1, queue.groups.size()) * GROUP_BYTES
                 + (long) queue.partitions.size() * PARTITION_BYTES

@@ -203,7 +203,7 @@ public final class QueueDirectory {
     return OptionsJson.retaining(options, defaultRetentionSeconds(tenant));
   }
 
-  /** The options of a new queue: these, with the mode that a pop has chosen while awaiting it. */
+  /** The options of a new queue: these, with the mode that it had while it was awaited. */
   public QueueOptions withChoice(UUID tenant, String name, QueueOptions options) {
     var early = awaited.find(tenant, name);
     return early == null || options.chosenDelivery() != null
@@ -269,34 +269,29 @@ public final class QueueDirectory {
 
   /** Stores options that differ only in facts that the broker notes there, which no user sets. */
   public void storeOptions(Queue queue, QueueOptions noted) {
-    queue.options = noted;
+    queue.setOptions(noted);
     write(queue);
   }
 
-  /** Records when a queue's waiting jobs were orphaned, for its next group; 0 cancels that. */
+  /**
+   * Records when a queue's waiting jobs were orphaned, for its next group; 0 cancels that. A span
+   * can't inherit jobs, so the queue takes over the mode of its last group.
+   */
   public void orphan(Queue queue, long atMicros) {
     if (atMicros != queue.options.orphanedAtMicros()) {
-      storeOptions(queue, OptionsJson.orphaned(queue.options, atMicros));
+      storeOptions(
+          queue, OptionsJson.orphaned(atMicros == 0 ? queue.options : queue.jobsOptions, atMicros));
     }
   }
 
-  /**
-   * Records that a partition gets a message with a delay of its own. In the default partition that
-   * chooses the mode "jobs" if it can, where the message holds up no other.
-   */
-  public void delaysMessages(Partition partition) {
-    var queue = partition.queue;
-    if (queue.delayChoosesJobs() && partition.name.equals(QueueOptions.DEFAULT_PARTITION)) {
-      var jobs = OptionsJson.choosing(queue.options, QueueOptions.DELIVERY_JOBS);
-      queue.change(queue.namespace, queue.task, jobs);
-      write(queue);
-    }
+  /** Records that a queue gets a message with a delay of its own. */
+  public void delaysMessages(Queue queue) {
     if (!queue.options.delaysMessages()) {
       storeOptions(queue, OptionsJson.delaying(queue.options));
-      if (queue.defersJobs()) {
-        // From now on, the cursors look ahead for their next message's due time.
-        queue.groups.values().forEach(group -> group.cursors().forEach(GroupCursor::reconsider));
-      }
+      // From now on, the cursors look ahead for their next message's due time.
+      queue.groups.values().stream()
+          .filter(Group::defersJobs)
+          .forEach(group -> group.cursors().forEach(GroupCursor::reconsider));
     }
   }
 
@@ -469,8 +464,9 @@ public final class QueueDirectory {
     var group = queue.groups.get(name);
     if (group == null) {
       long now = commit.nowMicros();
-      // It is not registered, does not conflate, and counts as seeded: it has no cursors to place.
-      var row = new GroupRow(++groupId, queue.id, name, false, modeIfNew, 0, false, true, now);
+      // It has no subscription and no choices, and counts as seeded: it has no cursors to place.
+      var row =
+          new GroupRow(++groupId, queue.id, name, false, modeIfNew, 0, false, false, true, now);
       group = add(queue, row);
       commit.rows().groups.add(row);
     }
@@ -481,6 +477,7 @@ public final class QueueDirectory {
     var group = new Group(queue, row, commit, features);
     queue.groups.put(row.name(), group);
     queue.charge.count(group, 1);
+    queue.countJobsGroups(group.choseJobs ? 1 : 0);
     if (group.subscribes()) {
       queue.filled.subscribe(group);
     }
@@ -494,6 +491,7 @@ public final class QueueDirectory {
     group.queue.pagedOut.forget(group);
     group.queue.groups.remove(group.name);
     group.queue.charge.count(group, -1);
+    group.queue.countJobsGroups(group.choseJobs ? -1 : 0);
     if (group.subscribes()) {
       group.queue.filled.unsubscribe(group);
     }
@@ -539,6 +537,7 @@ public final class QueueDirectory {
             gone.mode,
             gone.subscribedFromMicros,
             gone.conflation,
+            gone.choseJobs,
             /* seeded= */ false,
             gone.createdAtMicros);
     add(gone.queue, row);

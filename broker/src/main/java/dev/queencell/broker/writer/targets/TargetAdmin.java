@@ -13,6 +13,7 @@ import dev.queencell.broker.storage.Target;
 import dev.queencell.broker.storage.crypto.PayloadCipher;
 import dev.queencell.broker.storage.crypto.TargetSecrets;
 import dev.queencell.broker.writer.admin.QueueAdmin;
+import dev.queencell.broker.writer.delivery.ModeChanges;
 import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.queue.Group;
@@ -32,8 +33,8 @@ import java.util.UUID;
 /**
  * Applies management requests to the targets of queues: sets, shows and removes them. A request
  * sends only what changes. The URL's query, the signing keys and the headers are <em>secrets</em>,
- * stored encrypted (<em>sealed</em>). A target needs a lease for each message (delivery "shared" or
- * "ordered"), so a queue that leases ranges ("span") is converted while it has no group.
+ * stored encrypted (<em>sealed</em>). A target needs a lease for each message, so it makes its
+ * group "jobs". A queue whose own mode is "span" is converted while it has no group.
  */
 public record TargetAdmin(
     OpenCommit commit,
@@ -41,13 +42,10 @@ public record TargetAdmin(
     GrowthLimits growth,
     PayloadCipher cipher,
     Subscriptions subscriptions,
+    ModeChanges modes,
     ParkedPops parked,
     QueueAdmin queues,
     DueTargets due) {
-  /** Deleting a queue's groups would lift a refusal too, but the target would repeat their jobs. */
-  private static final String USE_A_NEW_QUEUE =
-      "set the target on a new queue and push there, and let the workers finish this one";
-
   /** Sets a target, and creates its queue if necessary. A refusal throws before any change. */
   public Changed put(UUID tenant, Change sent) {
     if (!cipher.loaded()) {
@@ -57,8 +55,7 @@ public record TargetAdmin(
           "no_encryption_key");
     }
     var queue = directory.find(tenant, sent.queue());
-    var before =
-        queue == null ? directory.underPlan(tenant, OptionsJson.read("{}")) : queue.options();
+    var before = queues.optionsOf(tenant, sent.queue());
     if (before.target() == null) {
       requireFit(queue, directory.findPopped(tenant, sent.queue()), sent.from());
     }
@@ -76,9 +73,10 @@ public record TargetAdmin(
               + queue.charge.ofRegistering(PopRequest.QUEUE_MODE));
       change(queue, options);
     }
+    var group = directory.group(queue, PopRequest.QUEUE_MODE);
+    modes.chooseJobs(group);
     subscriptions.registerOnce(
-        directory.group(queue, PopRequest.QUEUE_MODE),
-        /* skipsStored= */ sent.from() == From.NEW && queue.namedGroups() > 0);
+        group, /* skipsStored= */ sent.from() == From.NEW && queue.namedGroups() > 0);
     due.reviewWithoutBackoff(queue);
     return new Changed(view(queue).orElseThrow(), true);
   }
@@ -91,13 +89,12 @@ public record TargetAdmin(
     if (queue != null && queue.isSqs()) {
       throw unsupported("an SQS queue can't have a target; set it on a new queue, and push there");
     }
-    if (queue != null && queue.options().leasesSpans() && !queue.groups.isEmpty()) {
+    var own = queue == null ? null : queue.groups.get(PopRequest.QUEUE_MODE);
+    if ((popped != null && popped.options().isSpanForAll() && !popped.groups.isEmpty())
+        || (own != null && own.hasPopped() && own.options().leasesSpans())) {
       throw unsupported(
-          "a queue with delivery \"span\" can't have a target once it has been popped; "
-              + "change its delivery to \"jobs\" or \"shared\" first");
-    }
-    if (popped != null && popped.groups.values().stream().anyMatch(Group::conflates)) {
-      throw unsupported("a consumer group conflates this queue; " + USE_A_NEW_QUEUE);
+          "a queue can't have a target once it has been popped with delivery \"span\", by the default "
+              + "group or by all; change its delivery to \"jobs\" or \"shared\" first");
     }
     if (from == null
         && queue != null
@@ -115,16 +112,16 @@ public record TargetAdmin(
     return new HttpProblem(409, why, "target_unsupported");
   }
 
-  /** Turns delivery "span" into "shared"; whatever else the tenant has set stays. */
+  /** Turns a queue's "span" into "jobs"; whatever else the tenant has set stays. */
   private static QueueOptions withLeasePerMessage(QueueOptions options) {
     var changes = Json.object();
-    if (options.leasesSpans()) {
-      changes.put("delivery", QueueOptions.DELIVERY_SHARED);
+    if (options.isSpanForAll()) {
+      changes.put("delivery", QueueOptions.DELIVERY_JOBS);
     }
     try {
       return OptionsJson.apply(options, changes, /* replace= */ false);
     } catch (IllegalArgumentException e) {
-      throw unsupported("a target needs delivery \"shared\", and " + e.getMessage());
+      throw unsupported("a target needs delivery \"jobs\", and " + e.getMessage());
     }
   }
 

@@ -151,9 +151,11 @@ public final class ParticipantContext {
     return queue == null ? null : queue.delayRefusal(item);
   }
 
-  /** Why no stream can read a queue that exists; null when one can. */
-  public String cycleRefusal(String queueName) {
-    return DeliveryOptions.cycleRefusal(queue(queueName).options());
+  /** Why no stream can read a queue that exists, in the group of its ack if any; else null. */
+  public String cycleRefusal(String queueName, StreamAck ack) {
+    var queue = queue(queueName);
+    return DeliveryOptions.cycleRefusal(
+        ack == null ? queue.options() : queue.optionsOf(ack.group()));
   }
 
   /** Whether the offsets of an acknowledgement's lease are known; if not, the command waits. */

@@ -183,8 +183,8 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       participants.forEach(participant -> participant.apply(context));
       var results = new Result[items.length];
       Set<Queue> touched = new HashSet<>();
+      applyAcks(acks, results, touched); // First, since a delayed job may replace their cursors.
       applyPushes(appends, directory, results, touched);
-      applyAcks(acks, results, touched);
       touched.forEach(queue -> history.add(queue, QueueCount.TRANSACTIONS, 1));
       finish(Outcome.done(List.of(results)));
     }

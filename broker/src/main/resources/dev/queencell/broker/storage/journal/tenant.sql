@@ -13,7 +13,7 @@ ORDER BY id;
 -- A range of the index on the groups' names for each queue.
 SELECT id, queue_id, name, registered, mode,
   coalesce(extract(epoch FROM subscribed_from) * 1000000, 0)::bigint AS subscribed_from_micros,
-  conflation, seeded, (extract(epoch FROM created_at) * 1000000)::bigint AS created_at_micros
+  conflation, chose_jobs, seeded, (extract(epoch FROM created_at) * 1000000)::bigint AS created_at_micros
 FROM queen.groups
 WHERE queue_id = ANY (?::bigint[]);
 

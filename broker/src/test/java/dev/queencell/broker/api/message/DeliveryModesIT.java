@@ -427,9 +427,9 @@ class DeliveryModesIT extends SkippingBrokerCase {
 
   @Test
   void whatCannotGoWithTheWayOfDeliveryIsRefusedWithTheReason() {
-    assertRefused(
-        configure("{\"partitionRate\":1}"), "options.partitionRate can't be combined with");
     assertEquals(List.of(), pop(1));
+    assertRefused(
+        configure("{\"partitionRate\":1}"), "which the consumer group __QUEUE_MODE__ has");
     queue("shared", "", "a");
     assertRefused(configure("{\"windowBuffer\":1}"), "use minPopWaitTime");
     assertRefused(configure("{\"leaseDurability\":\"relaxed\"}"), "always durable");
@@ -458,6 +458,25 @@ class DeliveryModesIT extends SkippingBrokerCase {
     var refusal = configure("{\"delivery\":\"span\"}");
     assertEquals(409, refusal.status());
     assertEquals("queue_in_use", refusal.json().get("code").asString());
+  }
+
+  @Test
+  void aSpanGroupWaitsAtADelayedJobAndTellsAWorkerThatJoinsIt() {
+    client.push("q", "Default", "first");
+    client.pop("q", "consumerGroup=workers&defaultDelivery=jobs");
+    client.pop("q", "subscriptionMode=all&autoAck=true");
+    var joined = client.get("pop/queue/q?consumerGroup=log&batch=1");
+    assertFalse(joined.json().has("undeclaredSpan"));
+    client.postOk("push", "{'items':[{'queue':'q','payload':1,'delaySeconds':3600}]}");
+    client.push("q", "p", "named");
+    restart();
+
+    var named = client.get("pop/queue/q?autoAck=true&defaultDelivery=jobs").json();
+    assertTrue(named.get("undeclaredSpan").booleanValue());
+    var groups = client.getOk("consumer-groups");
+    assertEquals("delayed", groups.get(0).get("reason").stringValue(), groups::toString);
+    assertEquals(List.of("jobs"), groups.findValuesAsString("delivery"));
+    assertEquals("jobs", listed().get("delivery").stringValue());
   }
 
   private ApiResponse configure(String options) {

@@ -53,6 +53,16 @@ class StreamsIT extends StateCase {
     assertEquals(0, state("").size());
   }
 
+  @Test
+  void aStreamReadsBesideAWorkerButNotInItsGroup() {
+    var job = wire.pop("in", "consumerGroup=workers&subscriptionMode=all&defaultDelivery=jobs");
+    var ack =
+        "'consumer_group':'workers','ack':{'leaseId':'%s'}".formatted(job.getFirst().leaseId());
+
+    assertEquals(400, client.send("POST", "/streams/v1/cycle", body(ack)).status());
+    assertEquals("true", fields(step("abc", "'count':3", true), "success"));
+  }
+
   private ApiResponse register(String more) {
     return client.send(
         "POST", "/streams/v1/queries", "{'name':'sum','source_queue':'in'," + more + "}");

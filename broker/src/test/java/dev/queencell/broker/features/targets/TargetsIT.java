@@ -143,7 +143,7 @@ class TargetsIT {
   @Test
   void aPushedMessageIsListedPoppedAndCompleted() {
     putOk(WHOLE + ",'concurrency':2");
-    ann.push("q", "p", "a", "b", "c");
+    ann.push("q", "Default", "a", "b", "c");
     var target = listed();
     assertEquals(URL + "?token=hush", target.url());
     assertEquals(List.of(SECRET), target.secrets());
@@ -154,7 +154,7 @@ class TargetsIT {
     assertEquals(1, listed().slots());
     assertEquals(1, pop(target).size());
     var options = ann.getOk("resources/queues/q").get("options");
-    assertEquals("shared", options.get("delivery").stringValue());
+    assertEquals("jobs", options.get("delivery").stringValue());
     assertEquals(12, options.get("retryLimit").intValue());
   }
 
@@ -285,11 +285,26 @@ class TargetsIT {
   void queuesThatCannotHaveATargetSayWhatToDo() {
     ann.push("spans", "p", "a");
     ann.pop("spans", "batch=1");
+    assertRefused(409, "the default group", put("spans", WHOLE));
+    ann.configure("spans", "{\"delivery\":\"span\"}");
     assertRefused(409, "change its delivery", put("spans", WHOLE));
     ann.sqs("CreateQueue", "{\"QueueName\":\"sqs\"}");
     assertRefused(409, "an SQS queue", put("sqs", WHOLE));
     ann.configure("window", "{\"windowBuffer\":1}");
     assertRefused(409, "windowBuffer", put("window", WHOLE));
+  }
+
+  @Test
+  void aTargetKeepsTheOrderOfANamedPartitionAndLeavesOtherGroupsTheirMode() {
+    ann.pop("q", "consumerGroup=audit&conflation=true");
+    putOk(WHOLE);
+    ann.push("q", "p", "a", "b");
+    ann.push("q", "Default", "c", "d");
+
+    var called = pop(listed()).stream().map(Message::transactionId);
+    assertEquals(List.of("a", "c", "d"), called.sorted().toList());
+    assertFalse(
+        ann.pop("q", "consumerGroup=audit&conflation=true").getFirst().json().has("delivery"));
   }
 
   @Test

@@ -93,9 +93,20 @@ public final class MemoryStorage implements Storage {
     return new MemorySegments(tables);
   }
 
-  /** Changes the rows of a tenant's queues behind the writer's back. */
-  public void changeQueues(UUID tenant, UnaryOperator<QueueRow> change) {
-    tables.queues.replaceAll((_, row) -> row.tenant().equals(tenant) ? change.apply(row) : row);
+  /** Changes the options of a tenant's queues behind the writer's back. */
+  public void changeOptions(UUID tenant, UnaryOperator<String> change) {
+    tables.queues.replaceAll((_, row) ->
+        new QueueRow(
+            row.id(),
+            row.tenant(),
+            row.name(),
+            row.namespace(),
+            row.task(),
+            row.tenant().equals(tenant) ? change.apply(row.optionsJson()) : row.optionsJson(),
+            row.createdAtMicros(),
+            row.slots(),
+            row.hashSlots(),
+            row.awaited()));
   }
 
   /** Changes the rows of all groups behind the writer's back. */

@@ -91,7 +91,8 @@ abstract class StorageContract extends StorageFixture {
             SLOTS,
             SlotRange.of(Ring.HASHES_MINUTES),
             false);
-    var subscribed = new GroupRow(id, id, "g", true, "timestamp", start - 7, true, true, start);
+    var subscribed =
+        new GroupRow(id, id, "g", true, "timestamp", start - 7, true, true, true, start);
     write(commit -> commit.queues.add(changed), commit -> commit.groups.add(subscribed));
     assertEquals(List.of(changed, subscribed), queuesAndGroups());
   }
@@ -205,7 +206,7 @@ abstract class StorageContract extends StorageFixture {
             commit -> commit.queues.add(namesake()),
             commit ->
                 commit.groups.add(
-                    new GroupRow(neighbour + 1, id, "g", false, "all", 0, false, false, 1)),
+                    new GroupRow(neighbour + 1, id, "g", false, "all", 0, false, false, false, 1)),
             commit -> commit.partitions.add(new PartitionRow(neighbour + 1, id, "p", 1)));
     for (var fault : faults) {
       var refusal =

@@ -104,7 +104,7 @@ abstract class StorageFixture {
   }
 
   GroupRow group(long groupId) {
-    return new GroupRow(groupId, groupId, "g", false, "all", 0, false, false, start);
+    return new GroupRow(groupId, groupId, "g", false, "all", 0, false, false, false, start);
   }
 
   PartitionRow partition(long partitionId) {

@@ -51,7 +51,7 @@ class TailCacheTest {
   private Group group(long id) {
     return new Group(
         partition.queue,
-        new GroupRow(id, 1, "g" + id, true, "all", 0, false, true, 0),
+        new GroupRow(id, 1, "g" + id, true, "all", 0, false, false, true, 0),
         null,
         NO_FEATURES);
   }

@@ -127,12 +127,13 @@ class TargetsIT extends EdgeFixture {
     done(send("POST", "configure", "{'queue':'%s','options':{%s}}".formatted(queue, options)));
   }
 
+  /** A single partition is the default one, whose jobs are called side by side. */
   private void pushNumbers(String queue, int count, int partitions) {
     var items =
         IntStream.range(0, count)
             .mapToObj(n ->
-                "{'queue':'%s','partition':'p%d','payload':%d}"
-                    .formatted(queue, n % partitions, n));
+                "{'queue':'%s','partition':'%s','payload':%d}"
+                    .formatted(queue, partitions == 1 ? "Default" : "p" + n % partitions, n));
     done(send("POST", "push", "{'items':" + items.toList() + "}"));
   }
 
