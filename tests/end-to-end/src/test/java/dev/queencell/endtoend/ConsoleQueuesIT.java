@@ -317,6 +317,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     look("delete-group");
     press("Delete");
     sees("No consumer groups yet");
+    sees("Start a worker");
   }
 
   @Test

@@ -113,7 +113,7 @@ class ConsoleTargetsIT extends ConsoleFixture {
     field("URL").fill(url() + "?token=hidden");
     field("Headers").fill("X-Token: a:b");
     var made = field("Signing secret").inputValue();
-    sees("delivery mode becomes shared");
+    sees("gets the delivery mode jobs");
     sees("the retry limit becomes 12");
     look("target-form");
     confirm("Save");

@@ -13,13 +13,19 @@ export const DELIVERIES = [
 ];
 
 /** The choices for a queue that no group has popped. */
-export const OPEN_DELIVERIES = [["", "not set: the first consumer chooses"], ...DELIVERIES];
+export const OPEN_DELIVERIES = [["", "not set: each group chooses"], ...DELIVERIES];
 
 /**
- * Whether the queue, or the group's queue, has a lease for each message.
+ * Whether the queue or the group has a lease for each message.
  * @param {{ delivery?: string }} queueOrGroup
  */
 export const isWorkQueue = ({ delivery }) => Boolean(delivery) && delivery !== "span";
+
+/**
+ * The delivery mode of a group, in words.
+ * @param {{ delivery?: string }} group
+ */
+export const modeOf = ({ delivery = "span" }) => `${delivery} delivery`;
 
 /**
  * Whether the group's head, while it is held, failing or delayed, keeps the rest of its partition waiting.

@@ -108,7 +108,7 @@ const inWords = (value) => ({ true: "yes", false: "no", "": "none" })[value] ?? 
 /** The defaults that differ between queues. An emptied field returns to its default. */
 const VARYING_DEFAULTS = {
   delivery:
-    "chosen by the first consumer. A work queue's mode changes once its groups have drained it",
+    "chosen by each group's first pop. A work queue's mode changes once its groups have drained it",
   retentionEnabled: "set by the plan",
   completedRetentionSeconds: "set by the plan",
   retryLimit: "3; 10 in jobs and shared, 12 with a target, 3 in SQS",

@@ -4,7 +4,7 @@ import { requireQueue } from "./queue-list.js";
 import { QUEUE_MODE, isWorkQueue } from "./delivery.js";
 
 /** @typedef {import("./target-standing.js").Target} Target */
-/** @typedef {{ name: string, delivery?: string, paused?: { pops: boolean }, groups: { name: string, conflation: boolean, reason: string, lastAckAt: string | null, lastError: object | null }[], target?: Target }} Queue */
+/** @typedef {{ name: string, delivery?: string, paused?: { pops: boolean }, groups: { name: string, delivery?: string, reason: string, lastAckAt: string | null, lastError: object | null }[], target?: Target }} Queue */
 
 const SECRET_BYTES = 32;
 
@@ -66,10 +66,8 @@ const bodyOf = ({ url, dropsQuery, secrets, headers, dropsHeaders, from }, chang
  * @param {Queue} queue
  */
 export function obstacleTo(queue) {
-  if (!isWorkQueue(queue) && queue.groups.length > 0)
-    return "A span queue can't have a target. First change its delivery mode under Settings.";
-  return queue.groups.some((group) => group.conflation)
-    ? "A queue that a consumer group conflates can't have a target. Set the target on a new queue, and push there."
+  return queue.groups.some((group) => group.name === QUEUE_MODE && !isWorkQueue(group))
+    ? "A target reads as the default group, which has the delivery mode span. First change the mode under Settings."
     : null;
 }
 
@@ -103,7 +101,7 @@ export function SetTarget({ queue: { name, delivery, groups, target } }) {
       </div>
       ${needsStart && html`<${Field} label="Deliver" name="from" options=${STARTS} />`}
       ${!target && html`<p class="quiet">Unless you have set them under Settings, the retry limit becomes 12, and the backoff 5 s, doubling up to an hour.</p>`}
-      ${!isWorkQueue({ delivery }) && html`<p class="quiet">The queue's delivery mode becomes shared. To keep each partition in order, first choose ordered under Settings.</p>`}
+      ${!isWorkQueue({ delivery }) && html`<p class="quiet">The target gets the delivery mode jobs: one call at a time in each named partition. For no order, first choose shared under Settings.</p>`}
     <//>`;
 }
 

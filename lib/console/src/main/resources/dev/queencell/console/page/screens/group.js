@@ -33,7 +33,7 @@ import {
   useState,
 } from "../kit.js";
 import { PARTITIONS_LISTED, QueueLink, useCluster } from "../parts/cluster.js";
-import { BacklogTiles, isWorkQueue } from "../parts/delivery.js";
+import { BacklogTiles, isWorkQueue, modeOf } from "../parts/delivery.js";
 import { Interventions, callerText } from "../parts/interventions.js";
 import { Standing, groupName, hasConsumers } from "../parts/standing.js";
 
@@ -163,7 +163,7 @@ export default function Group({ query }) {
       (each) => each.name === query.group && each.queueName === query.queue,
     );
     if (!group) return html`<${Empty} title="Consumer group not found" />`;
-    const about = html`Consumer group of the queue <${QueueLink} queue=${group.queueName} />`;
+    const about = html`Consumer group of the queue <${QueueLink} queue=${group.queueName} />, with ${modeOf(group)}`;
     const actions =
       session.may("admin") &&
       html`

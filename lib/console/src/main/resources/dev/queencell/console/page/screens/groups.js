@@ -13,12 +13,13 @@ import {
   setQuery,
 } from "../kit.js";
 import { QueueLink, matches, useCluster } from "../parts/cluster.js";
+import { modeOf } from "../parts/delivery.js";
 import { NeverReceived } from "../parts/sqs.js";
 import { State, Why, groupLink, groupName } from "../parts/standing.js";
 
 const name = (group) => html`
   <a href=${groupLink(group)}><b>${groupName(group.name)}</b></a>
-  <p class="quiet">on <${QueueLink} queue=${group.queueName} /></p>`;
+  <p class="quiet">on <${QueueLink} queue=${group.queueName} />, ${modeOf(group)}</p>`;
 
 const COLUMNS = [
   { title: "Group", by: (group) => groupName(group.name), cell: name },
@@ -40,8 +41,8 @@ export function NoGroups({ queue }) {
   if (queue?.sqs) return html`<${NeverReceived} queue=${queue} />`;
   return html`
     <${Empty} title="No consumer groups yet"
-      command=${curl(route`/api/v1/pop/queue/${queue?.name ?? "orders"}?consumerGroup=workers`)}>
-      If a consumer is running, check its URL, API key and queue name. The first pop creates the group:
+      command=${curl(route`/api/v1/messages?queue=${queue?.name ?? "orders"}`)}>
+      Start a worker; its first pop creates its group. If one is running, check its URL, API key and queue name. To look at the messages without creating a group:
     <//>`;
 }
 
