@@ -7,9 +7,9 @@ EXAMPLE_PROCESSES=()
 install_examples() {
   local packages
   mapfile -t packages < <(cat -- "$ROOT"/examples/{fastapi,django}/requirements.txt)
-  EXAMPLE_PYTHON=$(installed with_pip "${PYTHON_LIBRARY_NEEDS[@]}" "${packages[@]}")/bin/python
+  EXAMPLE_PYTHON=$(installed with_pip "${PYTHON_LIBRARY_NEEDS[@]}" sentry-sdk==3.1.0 "${packages[@]}")/bin/python
   mapfile -t packages < <(jq -r '.dependencies + .devDependencies | to_entries[] | "\(.key)@\(.value)"' "$ROOT/examples/express/package.json")
-  EXAMPLE_MODULES=$(installed with_npm "${packages[@]}" @types/node@26.6.13)/node_modules
+  EXAMPLE_MODULES=$(installed with_npm "${packages[@]}" @types/node@26.6.13 pg@8.23.1 @sentry/node@11.32.0)/node_modules
   export EXAMPLE_PYTHON EXAMPLE_MODULES
 }
 
@@ -72,9 +72,18 @@ fastapi_example() {
   stop_worker
 }
 
+# shows HEADING FILE: the code of that pattern is an excerpt of the file.
+shows() {
+  local shown
+  shown=$(sed -n "/^## $1\$/,/^## /p" "$ROOT/docs/developers/patterns.md" | blocks py | grep .)
+  [[ $(grep . "$2") == *"$shown"* ]]
+}
+
 django_example() {
   local python=$EXAMPLE_PYTHON id
   enter_example django
+  shows Outbox shop/management/commands/relay.py
+  shows 'Complete after your commit' shop/management/commands/worker.py
   use_new_database shop
   timeout 600 "$python" manage.py test
   "$python" manage.py migrate --run-syncdb
@@ -87,6 +96,15 @@ django_example() {
     drop_sessions
   done
   stop_worker
+}
+
+worker_processes() {
+  cp -R -- "$ROOT/tests/scripts/libraries/worker-process" "$APP/"
+  cd "$APP/worker-process" || return
+  ln -s -- "$EXAMPLE_MODULES" node_modules
+  use_new_database workers
+  unset PYTHONDONTWRITEBYTECODE
+  PYTHONPATH=$APP timeout 900 "$EXAMPLE_PYTHON" recipes.py "$ROOT/docs/developers/patterns.md" 3>&-
 }
 
 express_example() {

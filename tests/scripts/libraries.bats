@@ -166,6 +166,7 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 @test "the FastAPI example passes its tests, and serves a job's result" { fastapi_example; }
 # bats test_tags=breadth
 @test "the Django example passes its tests, and survives dropped database connections" { django_example; }
+@test "the worker processes of the patterns outlive a child, keep their jobs apart, and end as one" { worker_processes; }
 @test "the Express example passes its tests and a type check, and writes a mail" { express_example; }
 # bats test_tags=breadth
 @test "the Spring Boot example is built from the cell's URL, passes its test, and sends each order once through a kill" { spring_boot_example; }

@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 from unittest.mock import patch
 
-from queencell import AsyncQueen, JobState, Message, PermanentFailure, QueenError
+from queencell import AsyncQueen, JobState, Message, PermanentFailure, QueenError, RetryLater
 
 from cell import Tenant, control_plane
 
@@ -81,6 +81,35 @@ class Patterns(unittest.IsolatedAsyncioTestCase):
         await self.fail_and_replay(self.page["print_unless_cancelled"])
         await self.work(self.page["print_unless_cancelled"])
         self.assertCountEqual(self.printed, [f"printing {each}" for each in [IDS[0], *IDS] * 2])
+
+    async def test_a_fan_out_beyond_the_burst_ends_with_one_final_step(self):
+        async def run_step(job):
+            if job.data.get("number") == 7 and job.attempt == 1:
+                raise RetryLater(0)
+            if job.data["step"] == "join":
+                frames_at_join[job.data["film"]] = sorted(frames[job.data["film"]])
+            elif job.data["step"] == "frame":
+                frames[job.data["film"]].append(job.data["number"])
+            await self.page["run_step"](job)
+
+        totals = {"empty": 0, "still": 1, "long": 101}
+        frames, frames_at_join = {film: [] for film in totals}, {}
+        for film, total in totals.items():
+            await self.queen.send("first", {"step": "split", "film": film, "first": 0, "total": total})
+        with self.assertLogs("queencell"):
+            await self.queen.work("first", run_step, concurrency=5, until_empty=True)
+        self.assertCountEqual(self.printed, [f"joining {film}" for film in totals])
+        self.assertEqual(frames_at_join, {film: list(range(total)) for film, total in totals.items()})
+
+    async def test_a_document_is_not_indexed_twice_at_once(self):
+        for version in (1, 2):
+            with patch.object(self.queen, "set_timer", wraps=self.queen.set_timer) as set_timer:
+                await self.page["document_changed"](42, version)
+            await self.queen.set_timer(*set_timer.call_args.args, **{**set_timer.call_args.kwargs, "delay_seconds": 0})
+            while await self.queen.get_timer("indexing", "document/42"):  # noqa: ASYNC110 - the cell fires it
+                await asyncio.sleep(0.1)
+        popped = [await self.queen.request("GET", "pop/queue/indexing?batch=1&defaultDelivery=jobs") for _ in range(2)]
+        self.assertEqual([job["data"]["version"] for each in popped if each for job in each["messages"]], [1])
 
     async def test_an_order_is_billed_once(self):
         await self.send(lambda _, each: each)
