@@ -122,7 +122,7 @@ final class OutboxTable {
 
   /** Runs the work in a transaction of its own, for a thread that has no connection bound. */
   <T> T separately(Function<OutboxTable, T> work) {
-    var open = HAS_JPA ? OpenEntityManager.ofThread(source) : null;
+    var open = HAS_JPA ? SessionInView.ofThread(source) : null;
     if (open != null) {
       return open.onConnection(connection -> {
         var borrowed = on(connection);

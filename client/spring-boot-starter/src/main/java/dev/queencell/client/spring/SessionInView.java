@@ -14,14 +14,14 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * connection between transactions, and requests that each waited for a second one could exhaust the
  * pool. Needs spring-orm.
  */
-record OpenEntityManager(EntityManager entities) {
-  static @Nullable OpenEntityManager ofThread(DataSource source) {
+record SessionInView(EntityManager entities) {
+  static @Nullable SessionInView ofThread(DataSource source) {
     for (var resource : TransactionSynchronizationManager.getResourceMap().entrySet()) {
       if (resource.getKey() instanceof EntityManagerFactoryInfo factory
           && resource.getValue() instanceof EntityManagerHolder holder
           && factory.getDataSource() != null
           && DataSources.targetOf(factory.getDataSource()).equals(source)) {
-        return new OpenEntityManager(holder.getEntityManager());
+        return new SessionInView(holder.getEntityManager());
       }
     }
     return null;
