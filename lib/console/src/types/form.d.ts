@@ -1,6 +1,5 @@
 // What a `Form` passes to its `onSubmit` after the values; kit/form.js explains it.
 interface FormContext {
   changes: Record<string, string>;
-  labelled(text: string): string;
   ask(question: string, answer: string): void;
 }

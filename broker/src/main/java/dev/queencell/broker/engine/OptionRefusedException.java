@@ -1,13 +1,16 @@
 package dev.queencell.broker.engine;
 
 import java.io.Serial;
+import java.util.regex.Pattern;
 
 /**
  * Thrown for a queue option that is invalid or can't be applied, before anything is changed. The
- * message tells the client why.
+ * message tells the client why, and begins with the option's path where one option is at fault.
  */
 public final class OptionRefusedException extends IllegalArgumentException {
   @Serial private static final long serialVersionUID = 1;
+
+  private static final Pattern LEADING_PATH = Pattern.compile("options\\.\\w+");
 
   private final boolean isQueueInUse;
 
@@ -27,6 +30,12 @@ public final class OptionRefusedException extends IllegalArgumentException {
 
   public boolean isQueueInUse() {
     return isQueueInUse;
+  }
+
+  /** The path of the option at fault, such as {@code options.ttl}; null for none. */
+  public String field() {
+    var path = LEADING_PATH.matcher(getMessage());
+    return path.lookingAt() ? path.group() : null;
   }
 
   /** Refuses the options unless a rule holds; the rule's text begins with an option's name. */

@@ -40,6 +40,9 @@ public final class HttpProblem extends RuntimeException {
   /** The value of {@value #LIMITED_HEADER}; null for none. */
   private final String limit;
 
+  /** The path of the request's input that is at fault, such as {@code options.ttl}; or null. */
+  private final String field;
+
   /**
    * Whether a request that failed with a temporary error was executed, which decides whether a
    * retry is safe. Sent in the header {@value #DONE_HEADER}.
@@ -56,7 +59,7 @@ public final class HttpProblem extends RuntimeException {
    * @param retryAfterSeconds value of the {@code Retry-After} header; 0 sends none
    */
   public HttpProblem(int status, String text, String code, int retryAfterSeconds) {
-    this(status, text, code, retryAfterSeconds, null, null, null);
+    this(status, text, code, retryAfterSeconds, null, null, null, null);
   }
 
   private HttpProblem(
@@ -66,7 +69,8 @@ public final class HttpProblem extends RuntimeException {
       int retryAfterSeconds,
       Done done,
       String reason,
-      String limit) {
+      String limit,
+      String field) {
     // A refusal is an expected outcome, so a stack trace is not worth its cost.
     super(text, null, false, false);
     this.status = status;
@@ -75,6 +79,7 @@ public final class HttpProblem extends RuntimeException {
     this.done = done;
     this.reason = reason;
     this.limit = limit;
+    this.field = field;
   }
 
   public HttpProblem(int status, String text, String code) {
@@ -87,17 +92,25 @@ public final class HttpProblem extends RuntimeException {
 
   /** A temporary refusal: 503, with a text on which client libraries keep consuming. */
   public static HttpProblem unavailable(String why, String code, Done done) {
-    return new HttpProblem(503, GO_ON + why, code, RETRY_AFTER_SECONDS, done, null, null);
+    return new HttpProblem(503, GO_ON + why, code, RETRY_AFTER_SECONDS, done, null, null, null);
   }
 
   /** The same refusal with a {@code reason}, for programs that need to know more than its code. */
   public HttpProblem because(String reason) {
-    return new HttpProblem(status, getMessage(), code, retryAfterSeconds, done, reason, limit);
+    return new HttpProblem(
+        status, getMessage(), code, retryAfterSeconds, done, reason, limit, field);
   }
 
   /** The same refusal with the name of the limit that caused it, so that a proxy can count it. */
   public HttpProblem limitedBy(String limit) {
-    return new HttpProblem(status, getMessage(), code, retryAfterSeconds, done, reason, limit);
+    return new HttpProblem(
+        status, getMessage(), code, retryAfterSeconds, done, reason, limit, field);
+  }
+
+  /** The same refusal with the input that is at fault, so that a form can mark its control. */
+  public HttpProblem about(String field) {
+    return new HttpProblem(
+        status, getMessage(), code, retryAfterSeconds, done, reason, limit, field);
   }
 
   public boolean isLimited() {
@@ -112,27 +125,31 @@ public final class HttpProblem extends RuntimeException {
     return code;
   }
 
+  public String field() {
+    return field;
+  }
+
   public int retryAfterSeconds() {
     return retryAfterSeconds;
   }
 
   /** Gives every header field that belongs to the refusal, by name and value. */
-  public void headers(BiConsumer<String, String> field) {
+  public void headers(BiConsumer<String, String> header) {
     if (status == UNAUTHORIZED) {
-      field.accept("WWW-Authenticate", "Bearer");
+      header.accept("WWW-Authenticate", "Bearer");
     }
     if (retryAfterSeconds > 0) {
-      field.accept("Retry-After", Integer.toString(retryAfterSeconds));
+      header.accept("Retry-After", Integer.toString(retryAfterSeconds));
     }
     if (limit != null) {
-      field.accept(LIMITED_HEADER, limit);
+      header.accept(LIMITED_HEADER, limit);
     }
     if (done != null) {
-      field.accept(DONE_HEADER, done.name().toLowerCase(Locale.ROOT));
+      header.accept(DONE_HEADER, done.name().toLowerCase(Locale.ROOT));
     }
   }
 
-  /** The body that is sent: {@code {"error":…}} and any {@code "code"} and {@code "reason"}. */
+  /** The body that is sent: {@code {"error":…}} and any code, reason and field. */
   public byte[] body() {
     var node = Json.object().put("error", getMessage());
     if (code != null) {
@@ -140,6 +157,9 @@ public final class HttpProblem extends RuntimeException {
     }
     if (reason != null) {
       node.put("reason", reason);
+    }
+    if (field != null) {
+      node.put("field", field);
     }
     return Json.bytes(node);
   }

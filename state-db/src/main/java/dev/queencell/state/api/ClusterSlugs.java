@@ -35,7 +35,7 @@ public record ClusterSlugs(TransactionRunner transactions, String publicUrl) {
         && transactions.list("clusters/by_slug", Clusters.Cluster.class, slug).isEmpty()) {
       throw Refusal.invalid(
           "a cluster called '%s' would take over the host name %s; choose another slug"
-              .formatted(slug, taken.get()));
+              .formatted(slug, taken.get())).about(field.name());
     }
     return slug;
   }

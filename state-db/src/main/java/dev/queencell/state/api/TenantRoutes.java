@@ -70,7 +70,8 @@ public record TenantRoutes(
     var email = body.optional("admin_email").email();
     var password = body.optional("password").anyText();
     if (password != null && email == null) {
-      throw Refusal.invalid("admin_email is missing; it is required when a password is given");
+      throw body.optional("admin_email")
+          .refusal("is missing; it is required when a password is given");
     }
     var cluster = creation(ctx, body, tenantSlug);
     var keyName = keyName(body);

@@ -76,8 +76,9 @@ public final class Accounts {
             : inTenant(tx, Tenants.bySlug(tx, tenantSlug).tenantId(), email).stream().toList();
     if (found.size() > 1 && !found.getFirst().verified()) {
       throw Refusal.conflict(
-          "email: '%s' has unverified accounts in several tenants; name the tenant"
-              .formatted(email));
+              "email: '%s' has unverified accounts in several tenants; name the tenant"
+                  .formatted(email))
+          .about("email");
     }
     return found.isEmpty() ? Optional.empty() : Optional.of(lock(tx, found.getFirst().id()));
   }
@@ -110,7 +111,7 @@ public final class Accounts {
   }
 
   public static HttpProblem unknown(String email) {
-    return Refusal.notFound("email: there is no account '%s'".formatted(email));
+    return Refusal.notFound("email: there is no account '%s'".formatted(email)).about("email");
   }
 
   static HttpProblem changedMeanwhile() {

@@ -185,7 +185,8 @@ public final class Cells {
   /** The cell of a slug or an id. */
   public static Cell resolve(Tx tx, String reference) throws SQLException {
     return tx.one("cells/by_reference", Cell.class, reference)
-        .orElseThrow(() -> Refusal.invalid("cell: there is no cell '" + reference + "'"));
+        .orElseThrow(
+            () -> Refusal.invalid("cell: there is no cell '" + reference + "'").about("cell"));
   }
 
   /**
@@ -207,8 +208,10 @@ public final class Cells {
     }
     throw tx.list("cells/list", UUID.class, 1).isEmpty()
         ? Refusal.invalid("cell: no cell is registered yet; POST /api/cp/cells registers one")
+            .about("cell")
         : Refusal.conflict(
-            "cell: every cell for this plan is full or does not respond; raise a capacity or name a cell");
+                "cell: every cell for this plan is full or does not respond; raise a capacity or name a cell")
+            .about("cell");
   }
 
   static Optional<String> slugWithMostFreeCapacity(Tx tx, UUID plan) throws SQLException {

@@ -153,7 +153,7 @@ public final class Clusters {
   static UUID planId(Tx tx, String wanted) throws SQLException {
     var code = wanted == null ? PLAN_DEFAULT : wanted;
     return tx.one("plans/by_code", UUID.class, code)
-        .orElseThrow(() -> Refusal.invalid("plan: there is no plan '" + code + "'"));
+        .orElseThrow(() -> Refusal.invalid("plan: there is no plan '" + code + "'").about("plan"));
   }
 
   /** Finds or creates a cluster and its tenant, and locks both rows until the transaction ends. */
@@ -196,13 +196,15 @@ public final class Clusters {
       throws SQLException {
     if (!cluster.tenantId().equals(tenantId)) {
       throw Refusal.conflict(
-          "cluster_slug: '%s' belongs to another tenant".formatted(cluster.slug()));
+              "cluster_slug: '%s' belongs to another tenant".formatted(cluster.slug()))
+          .about("cluster_slug");
     }
     refuseDeleting(cluster);
     if (cell != null && !Cells.resolve(tx, cell).slug().equals(cluster.cell())) {
       throw Refusal.conflict(
-          "cell: cluster '%s' lives on cell '%s'; only a move changes that"
-              .formatted(cluster.slug(), cluster.cell()));
+              "cell: cluster '%s' lives on cell '%s'; only a move changes that"
+                  .formatted(cluster.slug(), cluster.cell()))
+          .about("cell");
     }
   }
 

@@ -40,7 +40,8 @@ public final class KeyRotation {
     var wanted = new Keys.Issue(old.name(), keyHash, old.scopes(), old.grants());
     var issued = Keys.insert(tx, Clusters.lock(tx, old.clusterId()), wanted);
     if (issued.id().equals(old.id())) {
-      throw Refusal.conflict("key_hash: the new API key must differ from the one being rotated");
+      throw Refusal.conflict("key_hash: the new API key must differ from the one being rotated")
+          .about("key_hash");
     }
     var ends =
         tx.one("keys/replace", String.class, issued.id(), overlapSeconds, old.id()).orElseThrow();

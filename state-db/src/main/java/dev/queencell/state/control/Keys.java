@@ -113,20 +113,23 @@ public final class Keys {
     }
     var known =
         tx.one("keys/by_hash", Known.class, hash)
-            .orElseThrow(() -> Refusal.conflict("key_id: that id belongs to another API key"));
+            .orElseThrow(() ->
+                Refusal.conflict("key_id: that id belongs to another API key").about("key_id"));
     if (!known.clusterId().equals(cluster.id())) {
-      throw Refusal.conflict("key_hash: that API key belongs to another cluster");
+      throw Refusal.conflict("key_hash: that API key belongs to another cluster").about("key_hash");
     }
     if (known.revoked()) {
       throw Refusal.conflict(
-          "key_hash: that API key was revoked and can't be reused; generate a new one");
+              "key_hash: that API key was revoked and can't be reused; generate a new one")
+          .about("key_hash");
     }
     if (wanted.id() != null && !wanted.id().equals(known.id())) {
-      throw Refusal.conflict("key_id: that API key has another id");
+      throw Refusal.conflict("key_id: that API key has another id").about("key_id");
     }
     if (wanted.grants() != null && !hasGrants(known, wanted.grants())) {
       throw Refusal.conflict(
-          "key_hash: that API key exists without these grants; generate a new one");
+              "key_hash: that API key exists without these grants; generate a new one")
+          .about("key_hash");
     }
     return new Issued(known.id(), true, null);
   }

@@ -107,7 +107,7 @@ public record Links(String address, boolean mails) {
           && Accounts.roles(tx, account.get()).stream()
               .anyMatch(held -> held.id().equals(clusterId) && held.role().equals(ADMIN))) {
         throw Refusal.conflict(
-            "email: '%s' is already an admin; change the member's role instead".formatted(email));
+            "email: '%s' is already an admin; change the member's role instead".formatted(email)).about("email");
       }
       Members.setRole(tx, clusterId, email, role);
       return new Issued(null, false);
@@ -142,7 +142,7 @@ public record Links(String address, boolean mails) {
     var cluster = Clusters.get(tx, clusterId);
     var account = Accounts.inTenant(tx, cluster.tenantId(), email);
     if (account.isEmpty()) {
-      throw Refusal.notFound("email: there is no account '%s' here".formatted(email));
+      throw Refusal.notFound("email: there is no account '%s' here".formatted(email)).about("email");
     }
     return issue(tx, issuer, RESET, AuditSubject.in(cluster, email), null, account.get().id());
   }

@@ -38,14 +38,14 @@ public final class Members {
     var user = account.id();
     var was = lockRole(tx, cluster, user);
     if (was == null && role == null) {
-      throw Refusal.notFound("email: '%s' has no role on this cluster".formatted(email));
+      throw Refusal.notFound("email: '%s' has no role on this cluster".formatted(email)).about("email");
     }
     if (Objects.equals(was, role)) {
       return AdminRemoval.NONE;
     }
     if (needsInvitation(tx, cluster, account)) {
       throw Refusal.conflict(
-          "email: '%s' is no longer a member; send an invitation".formatted(email));
+          "email: '%s' is no longer a member; send an invitation".formatted(email)).about("email");
     }
     var managed = managedClusters(tx, cluster);
     var removal = store(tx, cluster, account, was, role);
@@ -138,7 +138,7 @@ public final class Members {
   private static HttpProblem unverified(Account account, String holder) {
     return Refusal.conflict(
         "email: '%s' is not verified, and %s may control the account; to verify the email address, use a reset link that is emailed or comes from the operator"
-            .formatted(account.email(), holder));
+            .formatted(account.email(), holder)).about("email");
   }
 
   /**
@@ -167,6 +167,6 @@ public final class Members {
   /** Another tenant's account gets the same error as an unknown one, and so stays hidden. */
   private static HttpProblem nobody(String email) {
     return Refusal.notFound(
-        "email: there is no account '%s' here; create or invite it first".formatted(email));
+        "email: there is no account '%s' here; create or invite it first".formatted(email)).about("email");
   }
 }

@@ -54,7 +54,7 @@ public final class Plans {
   public static Defined define(Mutation tx, Definition wanted) throws SQLException {
     boolean created = tx.change("plans/insert", wanted.code()) > 0;
     if (!created && wanted.onlyNew()) {
-      throw Refusal.conflict("the plan %s already exists".formatted(wanted.code()));
+      throw Refusal.conflict("the plan %s already exists".formatted(wanted.code())).about("code");
     }
     if (created && tx.number("plans/count") > PLANS_MAX) {
       throw Refusal.conflict("there are %d plans already; change one of them".formatted(PLANS_MAX));

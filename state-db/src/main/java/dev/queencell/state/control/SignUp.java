@@ -77,7 +77,7 @@ public final class SignUp {
       throws SQLException {
     var rules = requireCapacity(tx);
     if (rules.mode().equals("code") && !tx.holds("sign_up/is_code", Sha256.hex(code.strip()))) {
-      throw Refusal.forbidden("the invitation code is wrong");
+      throw Refusal.forbidden("the invitation code is wrong").about("code");
     }
     links.ofStranger(tx, Links.SIGN_UP, client, email);
   }

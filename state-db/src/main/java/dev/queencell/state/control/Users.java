@@ -95,19 +95,20 @@ public final class Users {
     var known = Accounts.inTenant(tx, tenantId, email);
     if (known.isEmpty() && Accounts.verified(tx, email).isPresent()) {
       throw Refusal.conflict(
-          "email: that email address belongs to another tenant; invite it instead");
+              "email: that email address belongs to another tenant; invite it instead")
+          .about("email");
     }
     var newId = id == null ? UUID.randomUUID() : id;
     boolean created = known.isEmpty();
     if (created && tx.change("accounts/insert", newId, tenantId, email, hash, "operator") == 0) {
-      throw Refusal.conflict("user_id: that id belongs to another email");
+      throw Refusal.conflict("user_id: that id belongs to another email").about("user_id");
     }
     if (created && hash != null) {
       noteOperator(tx, newId);
     }
     var user = Accounts.lock(tx, known.map(Account::id).orElse(newId));
     if (id != null && !id.equals(user.id())) {
-      throw Refusal.conflict("user_id: that email has another id");
+      throw Refusal.conflict("user_id: that email has another id").about("user_id");
     }
     return new Made<>(user, created);
   }
@@ -131,12 +132,7 @@ public final class Users {
     if (password == null) {
       return null;
     }
-    int bytes = password.getBytes(StandardCharsets.UTF_8).length;
-    if (bytes < PASSWORD_BYTES_MIN || bytes > PASSWORD_BYTES_MAX) {
-      throw Refusal.invalid(
-          "password is %d bytes; it takes %d to %d"
-              .formatted(bytes, PASSWORD_BYTES_MIN, PASSWORD_BYTES_MAX));
-    }
+    requireHashable("password", password);
     if (!Interrupts.await(() -> HASHING_TURNS.tryAcquire(HASHING_WAIT_SECONDS, TimeUnit.SECONDS))) {
       throw Refusal.unavailable("too many passwords to hash at once; try again");
     }
@@ -145,6 +141,17 @@ public final class Users {
           () -> BCrypt.withDefaults().hashToString(BCRYPT_COST, password.toCharArray()));
     } finally {
       HASHING_TURNS.release();
+    }
+  }
+
+  /** Refuses, as the input {@code field}, a password that is too short or too long. */
+  public static void requireHashable(String field, String password) {
+    int bytes = password.getBytes(StandardCharsets.UTF_8).length;
+    if (bytes < PASSWORD_BYTES_MIN || bytes > PASSWORD_BYTES_MAX) {
+      throw Refusal.invalid(
+              "password is %d bytes; it takes %d to %d"
+                  .formatted(bytes, PASSWORD_BYTES_MIN, PASSWORD_BYTES_MAX))
+          .about(field);
     }
   }
 

@@ -93,7 +93,7 @@ public record Field(String name, JsonNode value, boolean isRequired, Consumer<St
       return new Keys.Issue(
           keyName, keyHash, List.of(), Grants.read(grants.value).json().toString());
     } catch (IllegalArgumentException e) {
-      throw Refusal.invalid(e.getMessage());
+      throw Refusal.invalid(e.getMessage()).about(e.getMessage().split(" ", 2)[0]);
     }
   }
 
@@ -387,7 +387,7 @@ public record Field(String name, JsonNode value, boolean isRequired, Consumer<St
   }
 
   public HttpProblem refusal(String complaint) {
-    return Refusal.invalid(name + " " + complaint);
+    return Refusal.invalid(name + " " + complaint).about(name);
   }
 
   public static String lowerCase(String text) {

@@ -55,7 +55,7 @@ public final class JsonResponses {
         handler.handle(ctx);
       } catch (HttpProblem e) {
         throw "invalid".equals(e.code()) && Caller.isAtFront(ctx)
-            ? new HttpProblem(e.status(), e.getMessage(), "invalid_request")
+            ? new HttpProblem(e.status(), e.getMessage(), "invalid_request").about(e.field())
             : e;
       }
     };

@@ -55,21 +55,30 @@ public final class CommonPasswords {
 
   /**
    * Hashes the password that the owner of an address has chosen; 400 for a weak or unusable one.
+   *
+   * @param field the input that holds the password
    */
-  public static String hashUnlessCommon(String password, String email) {
+  public static String hashUnlessCommon(String field, String password, String email) {
+    Users.requireHashable(field, password);
     var hash = Users.hash(password);
-    if (password.codePointCount(0, password.length()) < CHARS_MIN) {
-      throw Refusal.invalid("a password needs at least %d characters".formatted(CHARS_MIN));
-    }
-    if (repeatsAddress(password, email)) {
-      throw Refusal.invalid(
-          "your email address is no secret; choose another password, such as several unrelated words");
-    }
-    if (contains(password)) {
-      throw Refusal.invalid(
-          "this password is too common; choose another, such as several unrelated words");
+    var weakness = weaknessOf(password, email);
+    if (weakness != null) {
+      throw Refusal.invalid(weakness).about(field);
     }
     return hash;
+  }
+
+  /** Why a password is easy to guess; null if it is not. */
+  private static String weaknessOf(String password, String email) {
+    if (password.codePointCount(0, password.length()) < CHARS_MIN) {
+      return "a password needs at least %d characters".formatted(CHARS_MIN);
+    }
+    if (repeatsAddress(password, email)) {
+      return "your email address is no secret; choose another password, such as several unrelated words";
+    }
+    return contains(password)
+        ? "this password is too common; choose another, such as several unrelated words"
+        : null;
   }
 
   private static Zxcvbn load() {

@@ -207,7 +207,7 @@ public final class Credentials {
   }
 
   private static HttpProblem codeRequired(String text) {
-    return new HttpProblem(401, text, "second_factor_required");
+    return new HttpProblem(401, text, "second_factor_required").about("code");
   }
 
   private static HttpProblem tooManyFailures() {

@@ -115,7 +115,7 @@ public final class Sessions {
       throws InterruptedException {
     minting();
     var account = prove(client, person, present);
-    var hash = CommonPasswords.hashUnlessCommon(wanted, account.email());
+    var hash = CommonPasswords.hashUnlessCommon("new_password", wanted, account.email());
     return token(transactions.write(tx -> Passwords.change(tx, account, hash)));
   }
 
@@ -123,7 +123,7 @@ public final class Sessions {
   public Account prove(String client, Person person, String password) throws InterruptedException {
     var account = account(person);
     if (!credentials.isPassword(client, account, password)) {
-      throw Refusal.forbidden("the current password is wrong");
+      throw Refusal.forbidden("the current password is wrong").about("password");
     }
     return account;
   }

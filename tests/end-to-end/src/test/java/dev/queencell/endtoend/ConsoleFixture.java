@@ -159,6 +159,17 @@ abstract class ConsoleFixture {
     return error;
   }
 
+  /**
+   * Checks that a form shows the server's text as it is, and marks only the field of this label.
+   */
+  void refuses(String label, String text) {
+    assertThat(error()).containsText(text);
+    assertThat(error()).not().containsText(label);
+    assertThat(field(label)).hasAttribute("aria-invalid", "true");
+    assertThat(field(label)).isFocused();
+    assertThat(front().locator("[aria-invalid]")).hasCount(1);
+  }
+
   /** Checks a screen narrow and wide: nothing may scroll sideways. */
   void look(String name) {
     assertThat(page.locator("[aria-busy=true]")).hasCount(0);

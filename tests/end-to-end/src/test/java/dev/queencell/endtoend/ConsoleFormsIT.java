@@ -99,7 +99,7 @@ class ConsoleFormsIT extends ConsoleFixture {
 
   @Test
   @Breadth
-  void anErrorNamesItsFieldByItsLabel() {
+  void aRefusalMarksItsFieldAndKeepsItsText() {
     expectRefusal(400);
     cluster.configure("orders", Map.of("retentionEnabled", true, "retentionSeconds", 60));
     open(ADMIN, "queue?queue=orders&tab=settings");
@@ -108,15 +108,22 @@ class ConsoleFormsIT extends ConsoleFixture {
     assertThat(error()).containsText("“Delivery delay, seconds”: Enter a whole number");
     field("Delivery delay, seconds").fill("2 h");
     press("Save changes");
-    assertThat(error()).containsText("or “Retention period, seconds” more than 7200");
+    refuses("Delivery delay, seconds", "or options.retentionSeconds more than 7200");
 
     press("Change password");
     field("Current password").fill(ConsoleCell.PASSWORD);
     field("New password").fill("long ".repeat(20));
     field("Confirm new password").fill("long ".repeat(20));
     press("Save password");
-    assertThat(error()).containsText("“New password” is 100 bytes");
-    assertThat(field("New password")).isFocused();
+    refuses("New password", "password is 100 bytes");
+    field("New password").fill("password");
+    field("Confirm new password").fill("password");
+    press("Save password");
+    refuses("New password", "this password is too common");
+    expectRefusal(403);
+    field("Current password").fill("not this one");
+    press("Save password");
+    refuses("Current password", "the current password is wrong");
 
     open(ADMIN, "keys");
     press("New API key");
@@ -129,7 +136,7 @@ class ConsoleFormsIT extends ConsoleFixture {
     field("Access").selectOption("Grants in JSON");
     field("Grants").fill("[{\"queue\": \"\", \"ops\": [\"consume\"]}]");
     press("Create API key");
-    assertThat(error()).containsText("“Grants” (entry 1, queue)");
+    refuses("Grants", "grants[0].queue");
 
     List.of(404, 409).forEach(this::expectRefusal);
     open(OPERATOR, "tenants");
@@ -137,6 +144,6 @@ class ConsoleFormsIT extends ConsoleFixture {
     field("Tenant slug").fill("hooli");
     field("Cluster (set of queues)").fill(cluster.slug());
     press("Create");
-    assertThat(error()).containsText("“Cluster (set of queues)”: '%s'".formatted(cluster.slug()));
+    refuses("Cluster (set of queues)", "'%s' belongs to another".formatted(cluster.slug()));
   }
 }

@@ -36,7 +36,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     expectRefusal(409);
     field("Delivery mode (FIFO or work queue)").selectOption("ordered");
     press("Save changes");
-    assertThat(error()).containsText("“Delivery mode (FIFO or work queue)”");
+    refuses("Delivery mode (FIFO or work queue)", "options.delivery can't change");
     look("work-queue-settings");
     follow("Status");
     follow("Open group");
@@ -208,7 +208,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     expectRefusal(400);
     field("Delivery mode (FIFO or work queue)").selectOption("shared");
     press("Save changes");
-    assertThat(error()).containsText("“Lease durability”");
+    refuses("Lease durability", "options.leaseDurability");
     assertThat(field("Lease durability")).isInViewport();
     look("settings-refused");
 

@@ -166,6 +166,10 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     openBrowser();
     page.navigate(link);
     field("Organisation name").fill(TEAM);
+    expectRefusal(400);
+    field("New password").fill("password");
+    press("Join");
+    refuses("New password", "this password is too common");
     field("New password").fill(FIRST_PASSWORD);
     look("confirm");
     press("Join");

@@ -147,7 +147,7 @@ class ConsoleStateIT extends ConsoleFixture {
     expectRefusal(400);
     press("Save schedule");
     press("Create the queue");
-    assertThat(error()).containsText("“Cron expression”");
+    refuses("Cron expression", "operations[0].cron");
     field("Partition").fill("eu");
     field("Headers").fill("{\"type\":\"report\"}");
     field("Cron expression").fill("0 12 29 2 *");

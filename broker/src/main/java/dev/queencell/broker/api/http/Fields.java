@@ -301,6 +301,6 @@ public final class Fields {
   }
 
   public HttpProblem wrong(String name, String problem) {
-    return HttpProblem.badRequest(place(name) + " " + problem);
+    return HttpProblem.badRequest(place(name) + " " + problem).about(place(name));
   }
 }

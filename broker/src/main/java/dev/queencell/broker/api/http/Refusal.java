@@ -29,7 +29,8 @@ public final class Refusal extends RuntimeException {
 
   /** A 400 about a field, with a code of its own. */
   public static Refusal wrong(Fields fields, String code, String name, String problem) {
-    return new Refusal(400, code, fields.place(name) + " " + problem);
+    var place = fields.place(name);
+    return new Refusal(new HttpProblem(400, place + " " + problem, code).about(place));
   }
 
   public static Refusal tooLarge(String what, int bytes, int bytesMax) {
@@ -97,11 +98,13 @@ public final class Refusal extends RuntimeException {
     }
 
     ObjectNode body() {
-      return Json.object()
-          .put("error", code)
-          .put("code", code)
-          .put("reason", code)
-          .put("detail", problem.getMessage());
+      var body =
+          Json.object()
+              .put("error", code)
+              .put("code", code)
+              .put("reason", code)
+              .put("detail", problem.getMessage());
+      return problem.field() == null ? body : body.put("field", problem.field());
     }
   }
 }

@@ -87,10 +87,14 @@ public record ConfigureRoute(Engine engine) {
       var view = engine.configure(tenant, settings, request.exchange.caps());
       var response = withWarning(new QueueDocuments(view).configured(), expiring);
       return IgnoredFields.addOptions(response, ignored.stream());
+    } catch (OptionRefusedException e) {
+      var problem =
+          e.isQueueInUse()
+              ? new HttpProblem(409, e.getMessage(), "queue_in_use")
+              : HttpProblem.badRequest(e.getMessage());
+      throw problem.about(e.field());
     } catch (IllegalArgumentException e) {
-      throw e instanceof OptionRefusedException refused && refused.isQueueInUse()
-          ? new HttpProblem(409, e.getMessage(), "queue_in_use")
-          : HttpProblem.badRequest(e.getMessage());
+      throw HttpProblem.badRequest(e.getMessage());
     }
   }
 

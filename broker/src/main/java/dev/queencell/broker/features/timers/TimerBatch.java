@@ -12,6 +12,7 @@ import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.storage.Timeline;
 import dev.queencell.broker.writer.transaction.ParticipantContext;
 import dev.queencell.broker.writer.transaction.TransactionParticipant;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -177,10 +178,12 @@ public final class TimerBatch implements TransactionParticipant {
   }
 
   private static Refusal refusal(ParticipantContext context, Put put, Schedule schedule) {
-    String problem = null;
     if (schedule != null && schedule.plannedSeconds() == Cron.NEVER) {
-      problem = "cron '%s' never matches".formatted(put.rule().cron().expression());
-    } else if (context.isEncrypted(put.key().space())) {
+      var text = "cron '%s' never matches".formatted(put.rule().cron().expression());
+      return new Refusal(new HttpProblem(400, text, "timers_bad_request").about("cron"));
+    }
+    String problem = null;
+    if (context.isEncrypted(put.key().space())) {
       problem =
           put.encrypted()
               ? "encrypted can't be true: the broker encrypts this queue itself"

@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.storage.EntryKey;
 import dev.queencell.broker.storage.Slice;
+import dev.queencell.platform.HttpProblem;
 import java.util.Base64;
 import java.util.List;
 import java.util.Set;
@@ -120,10 +121,9 @@ sealed interface TimerOperation {
   private static long delayMs(Fields fields) {
     long delayMs = fields.clampedOr(0, "delayMs", -HORIZON_MS, Long.MAX_VALUE);
     if (delayMs > HORIZON_MS) {
-      throw new Refusal(
-          403,
-          "timer_horizon_exceeded",
-          "%s is %d; at most %d (90 days)".formatted(fields.place("delayMs"), delayMs, HORIZON_MS));
+      var place = fields.place("delayMs");
+      var text = "%s is %d; at most %d (90 days)".formatted(place, delayMs, HORIZON_MS);
+      throw new Refusal(new HttpProblem(403, text, "timer_horizon_exceeded").about(place));
     }
     return delayMs;
   }

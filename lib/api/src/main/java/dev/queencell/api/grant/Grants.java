@@ -50,7 +50,7 @@ public final class Grants {
   /**
    * Reads and checks the field {@code grants} of an API key.
    *
-   * @throws IllegalArgumentException naming the field that is wrong
+   * @throws IllegalArgumentException whose first word is the path of the field that is wrong
    */
   public static Grants read(JsonNode json) {
     if (!json.isArray() || json.isEmpty() || json.size() > COUNT_MAX) {

@@ -52,7 +52,7 @@ public record MoveRoutes(TransactionRunner transactions) {
     var id = ClusterRoutes.named(transactions, ctx).id();
     boolean leaves = !body.value().has("cell") && body.value().has("from");
     if (!leaves && body.value().has("from")) {
-      throw Refusal.invalid("from: a move takes cell or from, not both");
+      throw Refusal.invalid("from: a move takes cell or from, not both").about("from");
     }
     var cell = body.required(leaves ? "from" : "cell").require("the slug of a cell").reference();
     long seconds =

@@ -177,10 +177,13 @@ public record LinkRoutes(
     var credentials = sessions.credentials();
     if (use.needsSignIn() && !credentials.isPassword(client, use.account(), password)) {
       throw Refusal.conflict(
-          "this email address already has an account; enter the password of that account");
+              "this email address already has an account; enter the password of that account")
+          .about("password");
     }
     var hash =
-        use.needsSignIn() ? null : CommonPasswords.hashUnlessCommon(password, use.link().email());
+        use.needsSignIn()
+            ? null
+            : CommonPasswords.hashUnlessCommon("password", password, use.link().email());
     if (use.needsCode()) {
       credentials.requireCode(client, use.account(), code);
     }

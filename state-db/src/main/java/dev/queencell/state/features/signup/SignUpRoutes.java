@@ -126,7 +126,7 @@ public record SignUpRoutes(
     var body = Field.body(ctx);
     var tenant = body.optional("close_tenant").slug();
     if (tenant != null && !sessions.belongsTo(person, tenant)) {
-      throw Refusal.invalid("close_tenant is not the slug of your tenant");
+      throw body.optional("close_tenant").refusal("is not the slug of your tenant");
     }
     sessions.prove(caller.client(), person, body.required("password").anyText());
     if (tenant == null) {

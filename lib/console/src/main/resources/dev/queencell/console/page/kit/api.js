@@ -1,5 +1,6 @@
 // @ts-nocheck
-// Calls of the HTTP API. A call that fails throws an Error with `status` and `code`.
+// Calls of the HTTP API. A call that fails throws an Error with the response's `status`,
+// and the `code`, `reason` and `field` of its body.
 import { search } from "./address.js";
 import { followClock } from "./clock.js";
 import { parseExact } from "./json.js";
@@ -46,12 +47,13 @@ export async function call(method, path, { query, body, exact, headers } = {}) {
   if (response.ok) return answer;
   if (response.status === 401 && path.startsWith("/api/") && began > renewedAt)
     dispatchEvent(new Event("signed-out"));
-  const reason =
+  const { code, reason, field } = answer;
+  const message =
     answer.detail ??
     answer.error ??
     answer.message ??
     `The server responded with HTTP ${response.status}.`;
-  throw Object.assign(new Error(reason), { status: response.status, code: answer.code });
+  throw Object.assign(new Error(message), { status: response.status, code, reason, field });
 }
 
 export const get = (path, query) => call("GET", path, { query });

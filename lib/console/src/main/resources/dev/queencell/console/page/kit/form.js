@@ -3,7 +3,6 @@
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../preact.js";
 import { go, here } from "./address.js";
 import { readAmount } from "./amount.js";
-import { inLabels, labelOf } from "./labels.js";
 import { Strip } from "./layout.js";
 import { refresh } from "./load.js";
 
@@ -13,6 +12,15 @@ const fields = new WeakMap();
 const controlsOf = (form) => [...form.elements].filter((control) => fields.has(control));
 const sentControls = (form) => controlsOf(form).filter(({ name, disabled }) => name && !disabled);
 const entryOf = (control) => [control.name, fields.get(control).read()];
+
+/** The control of the input that a refusal names, by a path such as `operations[0].cron`. */
+function controlOf(form, field = "") {
+  const steps = field.match(/\w+/g) ?? [];
+  const controls = controlsOf(form);
+  const named = (step) =>
+    controls.find(({ name, dataset }) => (dataset.answersFor ?? name) === step);
+  return steps.map(named).find(Boolean);
+}
 
 /** A checkbox is true, or left out. */
 export const valuesOf = (form) =>
@@ -50,8 +58,8 @@ function useControl(value, amount) {
 /**
  * A labelled input; a select with `options` (values, or pairs of value and text); a text area with
  * `rows`. `suggestions` are offered while one types. amount.js says what the type "number" takes.
- * `name` is the API's name where the API has one, so that a refusal can be shown with the label;
- * `answersFor` is another name by which the API refuses it.
+ * `name` is the API's name where the API has one, so that a refusal marks the field;
+ * `answersFor` is the API's name where that differs.
  */
 export function Field({ label, hint, value, options, suggestions, words, answersFor, ...rest }) {
   const [id] = useState(() => `field-${Math.random()}`);
@@ -97,7 +105,6 @@ export function requireUnchanged(name, shown, current) {
  * Checks the fields, runs `onSubmit(values, form)` once at a time, and brings what it throws into
  * view. `action` names the button. The `form` has:
  * - `changes`, the values that the user has changed, with false for a cleared checkbox;
- * - `labelled(text)`, which puts labels in place of the API's names;
  * - `ask(question, answer)`, which throws until the user presses the button `answer`.
  */
 export function Form({ action, danger, onSubmit, onInput, buttons, children }) {
@@ -105,32 +112,30 @@ export function Form({ action, danger, onSubmit, onInput, buttons, children }) {
   const footer = useRef();
   useEffect(() => {
     if (!fault) return;
+    fault.control?.setAttribute("aria-invalid", "true");
     fault.control?.focus();
     fault.control?.scrollIntoView({ block: "center" });
     footer.current.scrollIntoView({ block: "nearest" });
+    return () => fault.control?.removeAttribute("aria-invalid");
   }, [fault]);
   async function run(form, answered) {
     if (busy) return;
     const control = form.querySelector(":invalid");
     if (control) {
-      const message = `${labelOf(control)}: ${control.validationMessage} ${control.title}`;
+      const message = `“${control.labels[0].textContent}”: ${control.validationMessage} ${control.title}`;
       return setState({ fault: { message, control } });
     }
-    const controls = controlsOf(form);
-    const sent = controls.map((each) => [each, fields.get(each).read()]);
+    const sent = controlsOf(form).map((each) => [each, fields.get(each).read()]);
     function ask(question, answer) {
       if (question !== answered) throw Object.assign(new Error(question), { answer });
     }
-    const labelled = (text) => inLabels(controls, text, true).message;
     setState({ busy: true });
     try {
-      await onSubmit(valuesOf(form), { changes: changesOf(form), labelled, ask });
+      await onSubmit(valuesOf(form), { changes: changesOf(form), ask });
       for (const [each, value] of sent) fields.get(each).saved = value;
       setState({});
-    } catch ({ message, status, answer }) {
-      setState({
-        fault: status ? inLabels(controls, message, status === 400) : { message, answer },
-      });
+    } catch ({ message, field, answer }) {
+      setState({ fault: { message, answer, control: controlOf(form, field) } });
     }
   }
   function submit(event) {

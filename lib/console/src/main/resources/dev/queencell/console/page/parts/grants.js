@@ -62,15 +62,15 @@ export function grantsOf(values) {
 }
 
 /**
- * A refusal of the grants of `QueueFields`, with the field's name and the queue in place of the grant.
- * @param {string} message
+ * Points a refusal of one of the grants of `QueueFields` at the field and the name that it came from.
+ * @param {Error & { field?: string }} error
  * @param {Grant[]} grants
  */
-export const inQueueFields = (message, grants) =>
-  message.replace(
-    /grants\[(\d+)\]\.queue:?/,
-    (_, index) => `${grants[index].ops[0]}: “${grants[index].queue}”`,
-  );
+export function inQueueFields(error, grants) {
+  const grant = grants[Number(error.field?.match(/\d+/)?.[0])];
+  if (!grant) return error;
+  return Object.assign(new Error(`“${grant.queue}”: ${error.message}`), { field: grant.ops[0] });
+}
 
 /** @param {string} text */
 function parsed(text) {

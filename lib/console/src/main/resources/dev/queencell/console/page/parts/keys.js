@@ -109,8 +109,7 @@ export function MakeKey({ calls }) {
       kind === "scopes" ? { scopes: Object.keys(values) } : { grants: grantsOf(values) };
     if (access.scopes?.length === 0) throw new Error("Select at least one scope.");
     const made = await calls.make({ name, ...access }).catch((error) => {
-      if (kind === "queues") error.message = inQueueFields(error.message, access.grants);
-      throw error;
+      throw kind === "queues" ? inQueueFields(error, access.grants) : error;
     });
     showKey(made, calls.cluster, access);
   }

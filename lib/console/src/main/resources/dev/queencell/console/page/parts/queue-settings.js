@@ -149,7 +149,7 @@ function Options({ name: queue, options: stored, hasGroups, isSqs }) {
     if (typeof fallback === "boolean") return text === "true";
     return typeof fallback === "string" ? text : Number(text);
   }
-  async function save(_, { changes, labelled }) {
+  async function save(_, { changes }) {
     const all = Object.values(OPTIONS).flat();
     const changed = all.filter(([name]) => name in changes);
     if (changed.length === 0) return notify("Nothing was changed.");
@@ -165,7 +165,7 @@ function Options({ name: queue, options: stored, hasGroups, isSqs }) {
       .filter(([name]) => !(name in sent) && name in now && now[name] !== options[name])
       .map(([name, label]) => ` “${label}” is now ${inWords(now[name])}.`);
     const saved = `Saved ${changed.map(([, label]) => `“${label}”`).join(", ")}.${followers.join("")}`;
-    if (warning) showDiscards(saved, labelled(warning));
+    if (warning) showDiscards(saved, warning);
     else notify(saved);
     refresh();
   }

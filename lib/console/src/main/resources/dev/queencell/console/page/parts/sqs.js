@@ -84,7 +84,7 @@ export function CreateSqsQueue() {
       <${Field} label="Name" name="QueueName" required maxlength="80"
         hint="Letters, digits, - and _. A name that ends in .fifo creates a FIFO queue." />
       <${Field} label="Visibility timeout, seconds" name="VisibilityTimeout" type="number" min="0" max="43200" required value="30" />
-      <${Field} label="Dead-letter queue" name="target" answersFor="deadLetterTargetArn" options=${[["", "none"], ...targets]} />
+      <${Field} label="Dead-letter queue" name="target" options=${[["", "none"], ...targets]} />
       <${Field} label="Maximum receives before dead-lettering" name="maxReceiveCount" type="number" min="1" max="1000" required value="5" />
     <//>`;
 }
