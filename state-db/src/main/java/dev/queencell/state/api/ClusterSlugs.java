@@ -20,13 +20,13 @@ public record ClusterSlugs(TransactionRunner transactions, String publicUrl) {
   /**
    * Reads the slug of a cluster that a request may create.
    *
-   * @throws HttpProblem 400 if a new cluster would take the public URL's host name, or the one at
-   *     which the operator is signed in
+   * @throws HttpProblem 400 if a new cluster would take a loopback name, the public URL's host
+   *     name, or the one at which the operator is signed in
    */
   public String read(Context ctx, Field field) {
     var slug = field.slug();
     var taken =
-        Stream.of(publicUrl, ctx.header("x-queen-edge-host"))
+        Stream.of("localhost", "127.0.0.1", publicUrl, ctx.header("x-queen-edge-host"))
             .filter(Objects::nonNull)
             .map(url -> url.toLowerCase(Locale.ROOT).replaceAll("^.*://|[:/].*", ""))
             .filter(host -> host.equals(slug) || host.startsWith(slug + "."))
@@ -34,8 +34,9 @@ public record ClusterSlugs(TransactionRunner transactions, String publicUrl) {
     if (taken.isPresent()
         && transactions.list("clusters/by_slug", Clusters.Cluster.class, slug).isEmpty()) {
       throw Refusal.invalid(
-          "a cluster called '%s' would take over the host name %s; choose another slug"
-              .formatted(slug, taken.get())).about(field.name());
+              "a cluster called '%s' would take over the host name %s; choose another slug"
+                  .formatted(slug, taken.get()))
+          .about(field.name());
     }
     return slug;
   }

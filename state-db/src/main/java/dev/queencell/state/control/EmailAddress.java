@@ -2,13 +2,16 @@ package dev.queencell.state.control;
 
 import com.ibm.icu.text.IDNA;
 import com.ibm.icu.util.ICUInputTooLongException;
+import jakarta.mail.internet.AddressException;
+import jakarta.mail.internet.InternetAddress;
 import java.text.Normalizer;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Converts an email address with an internationalised domain between its Unicode and Punycode
- * spellings.
+ * Checks that an email address can be mailed, and converts one with an internationalised domain
+ * between its Unicode and Punycode spellings.
  */
 public final class EmailAddress {
   /**
@@ -46,7 +49,31 @@ public final class EmailAddress {
   /** The limit of DNS. */
   private static final int DOMAIN_CHARS_MAX = 253;
 
+  private static final Pattern MAILBOX =
+      Pattern.compile("[\\w.+'=&#$*/?^{|}~-]+@[A-Za-z0-9][A-Za-z0-9.-]*");
+
   private EmailAddress() {}
+
+  /** Whether a text is one mailbox in ASCII: no list, group, comment or source route. */
+  public static boolean isMailbox(String text) {
+    if (!MAILBOX.matcher(text).matches()) {
+      return false;
+    }
+    try {
+      new InternetAddress(text, true).validate();
+      return true;
+    } catch (AddressException e) {
+      return false;
+    }
+  }
+
+  /** Refuses the input {@code email} if the mailer would drop a mail to it. */
+  static void requireMailable(String email) {
+    if (!isMailbox(ascii(email))) {
+      throw Refusal.invalid("no email can be sent to '%s'; check the address".formatted(email))
+          .about("email");
+    }
+  }
 
   /** The given spelling of a lower-case address, followed by its other spellings. */
   public static List<String> spellings(String email) {

@@ -80,6 +80,9 @@ public record Links(String address, boolean mails) {
    */
   private static final int RESET_DAYS = 1;
 
+  /** Without mail, a sign-up request waits this long for the operator to send its link. */
+  private static final int UNMAILED_REQUEST_DAYS = 14;
+
   private static final int DAILY_TO_MAILBOX_MAX = 3;
   private static final int DAILY_INVITATIONS_TO_MAILBOX_MAX = 10;
   private static final int DAILY_OF_TENANT_MAX = 50;
@@ -107,7 +110,9 @@ public record Links(String address, boolean mails) {
           && Accounts.roles(tx, account.get()).stream()
               .anyMatch(held -> held.id().equals(clusterId) && held.role().equals(ADMIN))) {
         throw Refusal.conflict(
-            "email: '%s' is already an admin; change the member's role instead".formatted(email)).about("email");
+                "email: '%s' is already an admin; change the member's role instead"
+                    .formatted(email))
+            .about("email");
       }
       Members.setRole(tx, clusterId, email, role);
       return new Issued(null, false);
@@ -142,7 +147,8 @@ public record Links(String address, boolean mails) {
     var cluster = Clusters.get(tx, clusterId);
     var account = Accounts.inTenant(tx, cluster.tenantId(), email);
     if (account.isEmpty()) {
-      throw Refusal.notFound("email: there is no account '%s' here".formatted(email)).about("email");
+      throw Refusal.notFound("email: there is no account '%s' here".formatted(email))
+          .about("email");
     }
     return issue(tx, issuer, RESET, AuditSubject.in(cluster, email), null, account.get().id());
   }
@@ -165,6 +171,7 @@ public record Links(String address, boolean mails) {
 
   /** Stores an anonymous request. Its limits are the same whether or not the address is known. */
   void ofStranger(Mutation tx, String kind, String client, String email) throws SQLException {
+    EmailAddress.requireMailable(email);
     var day = day(tx, kind, email, null, client);
     if (day.ofAsker() >= DAILY_OF_CLIENT_MAX || day.ofStrangers() >= DAILY_OF_STRANGERS_MAX) {
       throw Refusal.tooMany("too many sign-up or reset links were requested in 24 hours");
@@ -188,7 +195,7 @@ public record Links(String address, boolean mails) {
             null,
             client,
             kind.equals(RESET) ? account.orElse(null) : null,
-            RESET_DAYS);
+            mails ? RESET_DAYS : UNMAILED_REQUEST_DAYS);
     if (mails) {
       tx.change("links/mail", id.orElseThrow(), email);
     }
@@ -216,9 +223,13 @@ public record Links(String address, boolean mails) {
                 404, "this link is used, expired or withdrawn; ask for a new one", "link_unknown"));
   }
 
-  /** Returns the link of a pending sign-up, which the operator sends to its address. */
+  /**
+   * Returns the link of a pending sign-up, which the operator sends to its address. It is valid
+   * from now on, for as long as a mailed one.
+   */
   public String showToOperator(Mutation tx, UUID id) throws SQLException {
     tx.change("links/show", OPERATOR, tx.person(), id);
+    tx.change("links/restart", RESET_DAYS, id);
     return mint(tx, id);
   }
 
@@ -241,6 +252,11 @@ public record Links(String address, boolean mails) {
       throws SQLException {
     var email = target.name().toString();
     boolean invites = kind.equals(INVITATION);
+    var shownTo = shownTo(issuer);
+    // A reset link that is shown also serves an account whose address gets no mail.
+    if (invites || shownTo == null) {
+      EmailAddress.requireMailable(email);
+    }
     if (issuer.userId() != null) {
       var day = day(tx, kind, email, target.tenantId(), null);
       if (day.ofAsker() >= DAILY_OF_TENANT_MAX) {
@@ -269,7 +285,6 @@ public record Links(String address, boolean mails) {
                 userId,
                 days)
             .orElseThrow();
-    var shownTo = shownTo(issuer);
     tx.change("links/show", shownTo, issuer.userId(), id);
     if (live(tx, id).isEmpty()) {
       throw Refusal.forbidden(

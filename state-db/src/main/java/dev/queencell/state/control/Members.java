@@ -10,8 +10,8 @@ import java.util.UUID;
 
 /**
  * Manages users' roles on clusters (tenants' sets of queues). {@link #setRole} refuses to remove a
- * cluster's last admin; {@link Provisioning} stores any role, since the external system that calls
- * it manages the roles.
+ * cluster's last admin, unless its tenant is closed; {@link Provisioning} stores any role, since
+ * the external system that calls it manages the roles.
  *
  * <p>{@link #store} maintains an invariant: anyone who saw the invitation or reset link of an
  * unverified account is an admin of every cluster on which that account has a role, and so gains
@@ -38,18 +38,20 @@ public final class Members {
     var user = account.id();
     var was = lockRole(tx, cluster, user);
     if (was == null && role == null) {
-      throw Refusal.notFound("email: '%s' has no role on this cluster".formatted(email)).about("email");
+      throw Refusal.notFound("email: '%s' has no role on this cluster".formatted(email))
+          .about("email");
     }
     if (Objects.equals(was, role)) {
       return AdminRemoval.NONE;
     }
     if (needsInvitation(tx, cluster, account)) {
       throw Refusal.conflict(
-          "email: '%s' is no longer a member; send an invitation".formatted(email)).about("email");
+              "email: '%s' is no longer a member; send an invitation".formatted(email))
+          .about("email");
     }
     var managed = managedClusters(tx, cluster);
     var removal = store(tx, cluster, account, was, role);
-    if ("admin".equals(was)) {
+    if ("admin".equals(was) && Closings.of(tx, cluster.tenantId()).isEmpty()) {
       requireAdminLeft(tx, cluster, managed, role == null ? "remove" : "demote");
     }
     return removal;
@@ -137,8 +139,9 @@ public final class Members {
 
   private static HttpProblem unverified(Account account, String holder) {
     return Refusal.conflict(
-        "email: '%s' is not verified, and %s may control the account; to verify the email address, use a reset link that is emailed or comes from the operator"
-            .formatted(account.email(), holder)).about("email");
+            "email: '%s' is not verified, and %s may control the account; to verify the email address, use a reset link that is emailed or comes from the operator"
+                .formatted(account.email(), holder))
+        .about("email");
   }
 
   /**
@@ -167,6 +170,7 @@ public final class Members {
   /** Another tenant's account gets the same error as an unknown one, and so stays hidden. */
   private static HttpProblem nobody(String email) {
     return Refusal.notFound(
-        "email: there is no account '%s' here; create or invite it first".formatted(email)).about("email");
+            "email: there is no account '%s' here; create or invite it first".formatted(email))
+        .about("email");
   }
 }

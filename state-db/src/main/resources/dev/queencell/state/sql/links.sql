@@ -90,6 +90,9 @@ UPDATE queen_proxy.users SET made_by_link = true WHERE id = ?;
 -- name: show
 UPDATE queen_proxy.links SET shown_to = ?, issued_by = coalesce(?::uuid, issued_by) WHERE id = ?;
 
+-- name: restart
+UPDATE queen_proxy.links SET expires_at = now() + make_interval(days => ?) WHERE id = ?;
+
 -- name: end
 UPDATE queen_proxy.links SET ended = true WHERE id = ?;
 

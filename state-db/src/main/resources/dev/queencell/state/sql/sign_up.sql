@@ -24,7 +24,9 @@ UPDATE queen_proxy.links SET ended = true, cluster_id = ?, expires_at = now() + 
 
 -- name: waiting
 -- links_client. Requests whose link nobody has yet, or whose mail has failed.
-SELECT id, email, shown_to IS NOT NULL AS link_shown FROM queen_proxy.links
+SELECT id, email, shown_to IS NOT NULL AS link_shown,
+       to_char(created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS requested_at
+FROM queen_proxy.links
 WHERE client IS NOT NULL AND kind = 'sign_up' AND NOT ended AND expires_at > now()
   AND (token_hash IS NULL OR mail_status <> 'sent')
 ORDER BY created_at
@@ -32,7 +34,9 @@ LIMIT ?;
 
 -- name: shown
 -- links_client. Open requests whose link an operator has taken to send by hand.
-SELECT id, email, true AS link_shown FROM queen_proxy.links
+SELECT id, email, true AS link_shown,
+       to_char(created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS requested_at
+FROM queen_proxy.links
 WHERE client IS NOT NULL AND kind = 'sign_up' AND NOT ended AND expires_at > now()
   AND token_hash IS NOT NULL AND mail_status IS NULL
 ORDER BY created_at

@@ -1,5 +1,6 @@
 package dev.queencell.endtoend;
 
+import java.sql.SQLException;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -64,7 +65,7 @@ class ConsoleOperationsIT extends ConsoleFixture {
 
   @Test
   @Breadth
-  void operationsNamesWhatWaitsAndASignUpRequestStaysUntilItIsDecided() {
+  void operationsNamesWhatWaitsAndASignUpRequestStaysUntilItIsDecided() throws SQLException {
     var email = "waiting@%s.example".formatted(cluster.slug());
     cell.control("PUT", "/sign-up", Map.of("mode", "open"));
     cell.proxy.post("/auth/sign-up", Json.object().put("email", email)).expect(200);
@@ -81,9 +82,12 @@ class ConsoleOperationsIT extends ConsoleFixture {
       cell.control("POST", POPS, Map.of("enabled", false));
     }
 
+    assertEquals(4, daysLeftAfter("10 days", email));
     follow("View requests");
+    assertThat(row(email)).containsText("10 days ago");
     pressIn(email, "Show sign-up link");
     confirm("Show link");
+    assertEquals(1, daysLeftAfter("0 days", email));
     var token = page.locator("dialog pre").textContent().split("#", -1)[1];
     page.reload();
     pressIn(email, "Replace sign-up link");
@@ -106,6 +110,22 @@ class ConsoleOperationsIT extends ConsoleFixture {
     sees("The sign-up settings are saved");
     assertEquals(terms, cell.proxy.get("/auth/sign-up").ok().get("terms").asString());
     cell.control("PUT", "/sign-up", Map.of("mode", "off", "terms", ""));
+  }
+
+  /** Makes a sign-up request older by an interval, and returns the days until it expires. */
+  private int daysLeftAfter(String interval, String email) throws SQLException {
+    var ageing =
+        """
+        UPDATE queen_proxy.links
+        SET created_at = created_at - interval '%1$s', expires_at = expires_at - interval '%1$s'
+        WHERE email = '%2$s' RETURNING round(extract(epoch FROM expires_at - now()) / 86400)\
+        """;
+    try (var session = cell.processes.tenants.dataSource("postgres").getConnection();
+        var sql = session.createStatement();
+        var row = sql.executeQuery(ageing.formatted(interval, email))) {
+      row.next();
+      return row.getInt(1);
+    }
   }
 
   @Test
@@ -242,27 +262,33 @@ class ConsoleOperationsIT extends ConsoleFixture {
   private void newThingsReplaceNothing() {
     follow("Tenants");
     press("New tenant");
-    // The console is open at 127.0.0.1.
-    field("Tenant slug").fill("127");
+    field("Tenant slug").fill("localhost");
     expectRefusal(404);
     press("Create");
-    sees("would take over the host name 127.0.0.1");
+    sees("would take over the host name localhost");
     press("Cancel");
 
     follow("Plans");
     press("New plan");
     field("Plan code").fill("meanwhile");
     field("Queues").fill("3");
+    field("Copy limits from").selectOption("bursty");
+    assertThat(field("Requests per second")).hasValue("8");
+    assertThat(field("Queues")).hasValue("3");
     cell.control("PUT", "/plans/meanwhile", Map.of("like", "free", "max_queues", 7));
     press("Create");
     sees("plan meanwhile already exists");
     assertEquals(7, cell.control("PUT", "/plans/meanwhile", Map.of()).get("max_queues").asInt());
-    press("Cancel");
+    field("Plan code").fill("copied");
+    confirm("Create");
+    var copied = cell.control("PUT", "/plans/copied", Map.of());
+    assertEquals(3, copied.get("max_queues").asInt());
+    assertEquals(8, copied.get("max_req_per_sec").asInt());
 
     // Other tests look at a table of all plans, in a narrow window.
     var id = read("/clusters/umbrella").get("id").asString();
     cell.control("PUT", "/clusters/" + id + "/plan", Map.of("plan", "free"));
-    for (var plan : List.of("meanwhile", "bursty")) {
+    for (var plan : List.of("meanwhile", "copied", "bursty")) {
       cell.processes.control("DELETE", "/api/cp/plans/" + plan, "");
     }
   }

@@ -217,6 +217,10 @@ class ConsoleQueuesIT extends ConsoleFixture {
     assertThat(row("")).hasCount(2);
     press("Pause");
     assertThat(field("Pause pops")).isChecked();
+    field("Pause pops").uncheck();
+    press("Pause selected operations");
+    assertThat(error()).containsText("Select pops, pushes or both");
+    field("Pause pops").check();
     press("Pause selected operations");
     sees("This queue's pops are paused");
     assertEquals(0, cluster.pop(path, "workers").size());

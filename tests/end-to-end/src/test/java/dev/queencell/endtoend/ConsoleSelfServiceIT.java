@@ -54,7 +54,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
               "QUEEN_PROXY_PUBLIC_URL", cell.processes.proxyUrl().toString()));
       openSignUp("open");
       askToSignUp(null);
-      sees("A link is on its way");
+      sees("A link is on its way to " + stranger);
       look("sign-up-asked");
       confirmAndPush(linkIn(mail(smtp, stranger, "Confirm your email address")));
 
@@ -91,7 +91,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     var code = shown("sign-up-code");
     assertNotEquals(replaced, code);
     askToSignUp(code);
-    sees("The operator will send you a link");
+    sees("The operator will send a link to " + stranger);
     open(OPERATOR, "sign-ups");
     assertThat(row(stranger)).isVisible();
     look("sign-ups");
@@ -153,10 +153,14 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     sees("Be <b>kind</b>.");
     sees("help@example.test");
     field("I accept the terms of service").check();
-    field("Email").fill(stranger);
     if (code != null) {
       field("Invitation code").fill(code);
+      expectRefusal(400);
+      field("Email").fill("sue@shop,example");
+      press("Sign up");
+      refuses("Email", "no email can be sent to 'sue@shop,example'");
     }
+    field("Email").fill(stranger);
     look("sign-up");
     press("Sign up");
   }
@@ -167,9 +171,9 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     page.navigate(link);
     field("Organisation name").fill(TEAM);
     expectRefusal(400);
-    field("New password").fill("password");
+    field("New password").fill(stranger);
     press("Join");
-    refuses("New password", "this password is too common");
+    refuses("New password", "your email address is no secret");
     field("New password").fill(FIRST_PASSWORD);
     look("confirm");
     press("Join");
@@ -201,6 +205,9 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
   private void invite() {
     follow("Members");
     press("Add member");
+    field("Email").fill("sue@shop..example");
+    press("Save");
+    refuses("Email", "no email can be sent");
     field("Email").fill(colleague);
     confirm("Save");
   }
@@ -210,10 +217,6 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     openBrowser();
     page.navigate(link);
     sees("You are invited to " + TEAM);
-    expectRefusal(400);
-    field("New password").fill(colleague);
-    press("Join");
-    sees("email address is no secret");
     field("New password").fill(FIRST_PASSWORD);
     look("join");
     press("Join");
@@ -281,6 +284,11 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     press("Close tenant");
     sees("This tenant is closed");
     look("closed");
+    press("Delete account");
+    sees("only the operator can reopen it");
+    field("Your password").fill(FIRST_PASSWORD);
+    press("Delete permanently");
+    sees("Your account is deleted");
     try (var session = cell.processes.tenants.dataSource("postgres").getConnection();
         var sql = session.createStatement()) {
       sql.execute(

@@ -3,6 +3,7 @@ package dev.queencell.endtoend;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.testsupport.Breadth;
 import java.io.IOException;
 import java.time.LocalDate;
@@ -118,6 +119,11 @@ class ConsoleStateIT extends ConsoleFixture {
     press("Cancel");
     confirm("Cancel the timer");
     assertThat(row("trial/")).hasCount(1);
+    assertThat(page.locator("main")).isFocused();
+    follow("Timers");
+    named(AriaRole.LINK, "mails").press("Enter");
+    assertThat(row("trial/")).hasCount(1);
+    assertThat(page.locator("main")).isFocused();
 
     open(ADMIN, "queue?queue=mails");
     press("Delete");
@@ -147,13 +153,13 @@ class ConsoleStateIT extends ConsoleFixture {
     expectRefusal(400);
     press("Save schedule");
     press("Create the queue");
-    refuses("Cron expression", "operations[0].cron");
+    refuses("Cron expression", "cron '0 0 30 2 *' never matches");
     field("Partition").fill("eu");
     field("Headers").fill("{\"type\":\"report\"}");
     field("Cron expression").fill("0 12 29 2 *");
     look("new-schedule");
-    press("Save schedule");
-    confirm("Create the queue");
+    confirm("Save schedule");
+    assertEquals(0, cluster.count("reports", "total"));
     assertThat(row("leap day").locator("[data-title=Schedule]"))
         .hasText("0 12 29 2 * Europe/Berlin");
     assertThat(row("leap day").locator("[data-title='Runs so far'], [data-title='Skipped runs']"))

@@ -17,6 +17,7 @@ import {
   go,
   html,
   identity,
+  keepFocus,
   link,
   notify,
   openSession,
@@ -172,4 +173,5 @@ function navigate() {
 addEventListener("click", followLink);
 addEventListener("popstate", navigate);
 addEventListener("signed-out", askToSignIn);
+keepFocus();
 enter();

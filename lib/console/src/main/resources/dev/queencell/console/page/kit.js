@@ -6,6 +6,7 @@ export * from "./kit/api.js";
 export * from "./kit/chart.js";
 export * from "./kit/clock.js";
 export * from "./kit/dialog.js";
+export * from "./kit/focus.js";
 export * from "./kit/form.js";
 export * from "./kit/format.js";
 export * from "./kit/json.js";

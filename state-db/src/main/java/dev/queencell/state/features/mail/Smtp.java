@@ -1,6 +1,7 @@
 package dev.queencell.state.features.mail;
 
 import dev.queencell.platform.Settings;
+import dev.queencell.state.control.EmailAddress;
 import jakarta.mail.Message;
 import jakarta.mail.MessagingException;
 import jakarta.mail.Session;
@@ -11,7 +12,6 @@ import jakarta.mail.internet.MimeMessage;
 import java.io.UnsupportedEncodingException;
 import java.util.Optional;
 import java.util.Properties;
-import java.util.regex.Pattern;
 
 /** Sends mail through the operator's SMTP server, with one connection per mail. Thread-safe. */
 public final class Smtp {
@@ -23,10 +23,6 @@ public final class Smtp {
   private static final String REPLY_TIMEOUT_MS = "45000";
 
   private static final int PORT_MAX = 65_535;
-
-  /** One mailbox in ASCII: no list, group, comment or source route. */
-  private static final Pattern MAILBOX =
-      Pattern.compile("[\\w.+'=&#$*/?^{|}~-]+@[A-Za-z0-9][A-Za-z0-9.-]*");
 
   private final Properties properties;
   private final InternetAddress from;
@@ -67,7 +63,7 @@ public final class Smtp {
       var parsed = new InternetAddress(text, true);
       // Encodes a name that is not in ASCII.
       parsed.setPersonal(parsed.getPersonal(), "UTF-8");
-      return Optional.of(parsed).filter(one -> MAILBOX.matcher(one.getAddress()).matches());
+      return Optional.of(parsed).filter(one -> EmailAddress.isMailbox(one.getAddress()));
     } catch (AddressException | UnsupportedEncodingException e) {
       return Optional.empty();
     }
@@ -96,7 +92,7 @@ public final class Smtp {
    * @throws AddressException when the recipient is not one plain mailbox
    */
   void send(String recipient, Mail mail) throws MessagingException {
-    if (!MAILBOX.matcher(recipient).matches()) {
+    if (!EmailAddress.isMailbox(recipient)) {
       throw new AddressException("the recipient is not a single ASCII email address");
     }
     var message = new MimeMessage(Session.getInstance(properties));

@@ -66,8 +66,6 @@ class FailingMailIT {
           0, afterAttempts(++attempts).body().get("consecutive_failures").intValue(), reply);
     }
     assertEquals(1, afterAttempts(attempts).body().get("dropped").intValue());
-    signUp("grüße@new.test", "250 ok");
-    assertEquals(0, afterAttempts(++attempts).body().get("consecutive_failures").intValue());
 
     for (var reply :
         List.of(

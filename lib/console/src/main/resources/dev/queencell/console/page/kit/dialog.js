@@ -79,7 +79,7 @@ export function Dialog({
     ? html`<${Form} onSubmit=${submit} buttons=${cancel} ...${form}>${children}<//>`
     : html`<div class="stack">${children}</div>`;
   return html`
-    <dialog ref=${element} class=${drawer ? "drawer" : wide ? "wide" : null} aria-label=${title}>
+    <dialog ref=${element} tabindex="-1" class=${drawer ? "drawer" : wide ? "wide" : null} aria-label=${title}>
       <header>
         <h2>${title}</h2>
         <button type="button" aria-label="Close" onClick=${closeDialog}>×</button>

@@ -103,7 +103,7 @@ export function requireUnchanged(name, shown, current) {
 
 /**
  * Checks the fields, runs `onSubmit(values, form)` once at a time, and brings what it throws into
- * view. `action` names the button. The `form` has:
+ * view. `action` names the button, and `onInput(values, changes)` follows the typing. The `form` has:
  * - `changes`, the values that the user has changed, with false for a cleared checkbox;
  * - `ask(question, answer)`, which throws until the user presses the button `answer`.
  */
@@ -144,7 +144,7 @@ export function Form({ action, danger, onSubmit, onInput, buttons, children }) {
   }
   function input(event) {
     if (fault) setState({});
-    onInput?.(valuesOf(event.currentTarget));
+    onInput?.(valuesOf(event.currentTarget), changesOf(event.currentTarget));
   }
   const answer =
     fault?.answer &&

@@ -6,6 +6,7 @@ import {
   askWhoIAm,
   clusterName,
   del,
+  get,
   html,
   post,
   session,
@@ -34,13 +35,22 @@ export function CloseTenant() {
     <//>`;
 }
 
-const lastAdmin = () => html`
+const handOver = () => html`
   <${EndingInvitations} path="/api/console/members" email=${session.email} />
   <p class="quiet">Members whose invitation or reset link you were shown will need a new reset link.</p>
   <p class="quiet">
     Another admin must be able to sign in afterwards: hand over under Members first, or${" "}
     <${Opens} class="link" dialog=${CloseTenant}>close the whole tenant<//>.
   </p>`;
+
+const OF_CLOSED_TENANT = html`
+  <p class="quiet">The tenant is closed. Without an admin, only the operator can reopen it.</p>`;
+
+function AsAdmin() {
+  /** @type {{ data?: { closing: object | null } }} */
+  const { data } = useLoad(() => get("/api/console/closing"));
+  return data && (data.closing ? OF_CLOSED_TENANT : handOver());
+}
 
 async function leaveCluster() {
   await del("/api/console/members", {}, { email: session.email });
@@ -50,12 +60,12 @@ async function leaveCluster() {
 export const LeaveCluster = () => html`
   <${Dialog} title="Leave ${clusterName()}" action="Leave" danger onSubmit=${leaveCluster}>
     <p>You lose access to this cluster. Your other roles, and the API keys that you created, are kept.</p>
-    ${session.role === "admin" && lastAdmin()}
+    ${session.role === "admin" && html`<${AsAdmin} />`}
   <//>`;
 
 export const Leave = () => html`
   <${Dialog} title="Delete your account" action="Delete permanently" danger onSubmit=${leave}>
     <p>The account ${session.email} and its roles in all tenants are deleted. Queues and API keys are kept. This can't be undone.</p>
     <${CurrentPassword} />
-    ${session.role === "admin" && lastAdmin()}
+    ${session.role === "admin" && html`<${AsAdmin} />`}
   <//>`;

@@ -6,27 +6,27 @@ import { FEATURES, LIMITS, limitField, limitOf, termText } from "./plan.js";
 
 /**
  * The changed terms as the API takes them. Somebody else may have changed the others.
- * @param {FormContext} form
+ * @param {Record<string, string>} changes
  */
-const termsOf = ({ changes }) =>
+const termsOf = (changes) =>
   Object.fromEntries(
     Object.entries(changes).map(([name, value]) => [name, name in LIMITS ? limitOf(value) : value]),
   );
 
-/** @param {{ plan: Plan }} form */
-const Terms = ({ plan }) => html`
+/** @param {{ plan: Plan, typed?: Record<string, string> }} form */
+const Terms = ({ plan, typed = {} }) => html`
   <div class="fields">
     ${Object.keys(LIMITS).map(
       (name) => html`
-      <${Field} ...${limitField(name)} value=${plan[name]}
+      <${Field} ...${limitField(name)} value=${typed[name] ?? plan[name]}
         placeholder=${name.endsWith("_burst") ? "at least twice the rate" : termText(name, null)} />`,
     )}
-    <${Field} label="Shared or dedicated cell" name="cell_class" options=${["shared", "dedicated"]} value=${plan.cell_class} />
+    <${Field} label="Shared or dedicated cell" name="cell_class" options=${["shared", "dedicated"]} value=${typed.cell_class ?? plan.cell_class} />
   </div>
   <div class="fields">
     ${Object.entries(FEATURES).map(
       ([name, title]) =>
-        html`<${Field} type="checkbox" label=${title} name=${name} value=${plan.features[name]} />`,
+        html`<${Field} type="checkbox" label=${title} name=${name} value=${typed[name] ?? plan.features[name]} />`,
     )}
   </div>`;
 
@@ -41,7 +41,7 @@ const DeletePlan = ({ code }) => html`
 export function ChangePlan({ plan }) {
   /** @type {(values: unknown, form: FormContext) => Promise<string>} */
   async function save(_, form) {
-    await put(route`/api/cp/plans/${plan.code}`, termsOf(form));
+    await put(route`/api/cp/plans/${plan.code}`, termsOf(form.changes));
     return `Saved the plan ${plan.code}.`;
   }
   return html`
@@ -54,22 +54,23 @@ export function ChangePlan({ plan }) {
 
 /** @param {{ plans: Plan[] }} dialog */
 export function NewPlan({ plans }) {
-  const [like, setLike] = useState("free");
-  const model = plans.find(({ code }) => code === like) ?? plans[0];
-  /** @type {(values: Record<string, string>, form: FormContext) => Promise<string>} */
-  async function create({ code }, form) {
-    const body = { ...termsOf(form), code: undefined, like: model.code, only_new: true };
+  // What was typed stays when another plan is copied.
+  const [typed, setTyped] = useState(/** @type {Record<string, string>} */ ({ like: "free" }));
+  const model = plans.find(({ code }) => code === typed.like) ?? plans[0];
+  /** @param {Record<string, string>} values */
+  async function create({ code }) {
+    const body = { ...termsOf(typed), code: undefined, like: model.code, only_new: true };
     await put(route`/api/cp/plans/${code}`, body);
     return `Created the plan ${code}.`;
   }
-  /** @param {Record<string, string>} values */
-  const follow = (values) => setLike(values.like);
+  /** @type {(values: unknown, changes: Record<string, string>) => void} */
+  const follow = (_, changes) => setTyped({ ...typed, ...changes });
   return html`
     <${Dialog} title="New plan" wide action="Create" onSubmit=${create} onInput=${follow}>
       <div class="fields">
         <${Field} label="Plan code" name="code" required maxlength="63" pattern="[a-z0-9]([a-z0-9\\-]*[a-z0-9])?" hint="Lowercase letters, digits and hyphens." />
         <${Field} label="Copy limits from" name="like" options=${plans.map(({ code }) => code)} value=${model.code} />
       </div>
-      <${Terms} key=${model.code} plan=${model} />
+      <${Terms} plan=${model} typed=${typed} />
     <//>`;
 }

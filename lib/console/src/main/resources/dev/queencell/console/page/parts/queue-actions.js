@@ -34,6 +34,7 @@ async function loadOptions(queue) {
 export function Pause({ queue, backlogAge }) {
   const options = useLoad(() => loadOptions(queue));
   async function pause(chosen) {
+    if (!chosen.pops && !chosen.pushes) throw new Error("Select pops, pushes or both.");
     // The option is one value, and somebody else may have paused the other half.
     const { paused } = await loadOptions(queue);
     const { pops = false, pushes = false } = { ...paused, ...chosen };

@@ -44,14 +44,23 @@ export async function requireQueue(queue) {
 }
 
 /**
- * The queue that a typed name means. The form asks before a call creates one: after a typing error,
+ * The name of the queue that a typed name means, and whether that queue has yet to be created.
+ * @param {string} typed
+ */
+export async function findQueue(typed) {
+  const names = new Set((await loadQueues()).map(({ name }) => name));
+  const name = names.has(typed) ? typed : typed.trim();
+  return { name, isNew: !names.has(name) };
+}
+
+/**
+ * The queue for a call that creates a missing one. The form asks first: after a typing error,
  * nobody would read it.
  * @param {string} typed
  * @param {FormContext} form
  */
 export async function destination(typed, form) {
-  const names = new Set((await loadQueues()).map(({ name }) => name));
-  const name = names.has(typed) ? typed : typed.trim();
-  if (!names.has(name)) form.ask(`There is no queue “${name}” yet.`, "Create the queue");
+  const { name, isNew } = await findQueue(typed);
+  if (isNew) form.ask(`There is no queue “${name}” yet.`, "Create the queue");
   return name;
 }

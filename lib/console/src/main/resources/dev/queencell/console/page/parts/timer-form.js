@@ -25,7 +25,7 @@ import {
   zonedTime,
 } from "../kit.js";
 import { QueueField } from "./cluster.js";
-import { destination } from "./queue-list.js";
+import { findQueue } from "./queue-list.js";
 import { ContentFields, requireJson } from "./payload.js";
 import { ScheduleFields } from "./schedule.js";
 
@@ -116,6 +116,24 @@ async function save(values, loaded) {
   return `Saved ${timerKey}, which fires at ${firingTime(saved)}.${warning}`;
 }
 
+/**
+ * The form asks before it sets a timer for a missing queue, which may be a typing error. A timer
+ * creates its queue only when it fires, and only an admin can do so earlier.
+ * @param {string} typed
+ * @param {FormContext} form
+ */
+async function queueOfTimer(typed, form) {
+  const { name: queue, isNew } = await findQueue(typed);
+  const question = `There is no queue “${queue}” yet.`;
+  if (isNew && session.may("admin")) {
+    form.ask(question, "Create the queue");
+    await post("/api/v1/configure", { queue, options: {} });
+  } else if (isNew && (await get(route`/api/v1/timers/${queue}`, { limit: 1 })).rows.length === 0) {
+    form.ask(question, "Save anyway");
+  }
+  return queue;
+}
+
 const UNREADABLE = html`
   <${Strip} tone="warn">The stored payload is encrypted or compressed. Enter the payload and any headers again.<//>`;
 
@@ -127,7 +145,7 @@ function TimerForm({ first, loaded }) {
   /** @type {(values: Timer, form: FormContext) => Promise<string>} */
   async function submit(values, form) {
     requireJson(values);
-    const queue = loaded?.queue ?? (await destination(values.queue, form));
+    const queue = loaded?.queue ?? (await queueOfTimer(values.queue, form));
     // The field has no milliseconds, and can't tell the two hours apart when the clocks go back.
     const firesAt = form.changes.firesAt ?? loaded?.deliverAt ?? first.firesAt;
     return save({ ...first, ...values, queue, firesAt }, loaded);

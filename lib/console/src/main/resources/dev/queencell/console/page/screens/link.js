@@ -34,9 +34,9 @@ export function WaysIn() {
 }
 
 export function Forgot() {
-  const [asked, setAsked] = useState(false);
+  const [askedFor, setAskedFor] = useState("");
   /** @param {{ email: string }} body */
-  const ask = (body) => post("/auth/forgot", body).then(() => setAsked(true));
+  const ask = (body) => post("/auth/forgot", body).then(() => setAskedFor(body.email.trim()));
   /** @param {Offer} offer */
   function show(offer) {
     if (!offer.mail) {
@@ -44,9 +44,9 @@ export function Forgot() {
         <p>This service sends no email. Ask an admin of your team, or the operator, for a reset link.</p>
         <${Contact} />`;
     }
-    if (asked) {
+    if (askedFor) {
       return html`
-        <p role="status"><b>Check your email.</b> If the email address has a team member's account, a link is on its way. It is valid for 24 hours.</p>
+        <p role="status"><b>Check your email.</b> If <bdi>${askedFor}</bdi> has a team member's account, a link is on its way. It is valid for 24 hours.</p>
         <p>Operators get no email. If you run this service, create your reset link with <code>tools/tenant.sh link CLUSTER EMAIL --copy</code>.</p>`;
     }
     return html`
@@ -110,17 +110,17 @@ function FirstPlan({ of: { code, limits } }) {
 
 export function SignUp() {
   const load = useOffer();
-  const [asked, setAsked] = useState(false);
+  const [askedFor, setAskedFor] = useState("");
   /** @param {{ email: string, code?: string }} body */
-  const ask = (body) => post("/auth/sign-up", body).then(() => setAsked(true));
+  const ask = (body) => post("/auth/sign-up", body).then(() => setAskedFor(body.email.trim()));
   /** @param {Offer} offer */
   function step({ mode, terms, mail, plan }) {
     if (mode === "off") return html`<p>Sign-up is closed.</p>`;
     const next = mail
-      ? "A link is on its way to your inbox."
-      : "The operator will send you a link.";
-    if (asked)
-      return html`<p role="status"><b>Confirm your email address.</b> ${next} It is valid for 24 hours.</p>`;
+      ? `A link is on its way to ${askedFor}.`
+      : `The operator will send a link to ${askedFor}.`;
+    if (askedFor)
+      return html`<p role="status"><b>Confirm your email address.</b> ${next} It is valid for 24 hours after it is sent.</p>`;
     return html`
       <${Form} action="Sign up" onSubmit=${ask}>
         ${plan && html`<${FirstPlan} of=${plan} />`}

@@ -11,6 +11,7 @@ import {
   Section,
   Strip,
   Table,
+  When,
   del,
   get,
   html,
@@ -24,7 +25,7 @@ import {
 import { FailingMail } from "../parts/failing-mail.js";
 import { showLink } from "../parts/links.js";
 
-/** @typedef {{ id: string, email: string, link_shown: boolean }} Waiting */
+/** @typedef {{ id: string, email: string, link_shown: boolean, requested_at: string }} Waiting */
 /** @typedef {{ mode: string, plan: string, per_day: number, service_name: string, contact: string, terms: string, waiting: Waiting[], shown: Waiting[], default_operator_enabled: boolean }} Rules */
 
 const MODES = [
@@ -61,6 +62,7 @@ const issue = async ({ id, email }) => showLink(await post(`/api/cp/sign-up/${id
 const ShowLink = (row) => html`
   <${Dialog} title="Sign-up link for ${row.email}" action="Show link" danger=${row.link_shown} onSubmit=${() => issue(row)}>
     <p>${row.link_shown ? "The link that was shown before stops working." : "The link is shown once. A new one would replace it."}</p>
+    <p>The link is valid for 24 hours from now.</p>
   <//>`;
 
 /** @param {Waiting} row */
@@ -72,6 +74,7 @@ const Decline = ({ id, email }) => html`
 /** @type {{ title: string, kind?: string, cell: (row: Waiting) => unknown }[]} */
 const COLUMNS = [
   { title: "Email", cell: (row) => row.email },
+  { title: "Requested", cell: (row) => html`<${When} at=${row.requested_at} live />` },
   { title: "Link", cell: (row) => (row.link_shown ? "shown, not used yet" : "not shown yet") },
   {
     title: "Actions",
