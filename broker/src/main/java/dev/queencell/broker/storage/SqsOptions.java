@@ -1,5 +1,8 @@
 package dev.queencell.broker.storage;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -12,6 +15,7 @@ import java.util.UUID;
  * @param redrive the parsed {@code RedrivePolicy}; null for none
  * @param purgedAtMicros when the last purge began; 0 for never
  * @param moves the latest move tasks out of this queue, newest first; only the first can be running
+ * @param hasTakenDeadLetters a redrive policy, which may be gone by now, has moved a message here
  */
 public record SqsOptions(
     Map<String, String> attributes,
@@ -19,9 +23,12 @@ public record SqsOptions(
     Redrive redrive,
     long modifiedAtMicros,
     long purgedAtMicros,
-    List<MoveTask> moves) {
+    List<MoveTask> moves,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        boolean hasTakenDeadLetters) {
 
-  public static final SqsOptions NONE = new SqsOptions(Map.of(), Map.of(), null, 0, 0, List.of());
+  public static final SqsOptions NONE =
+      new SqsOptions(Map.of(), Map.of(), null, 0, 0, List.of(), false);
 
   /**
    * An SQS redrive policy: a message that was received too often moves to a dead-letter queue.
@@ -86,20 +93,28 @@ public record SqsOptions(
         : moves.getFirst();
   }
 
+  public SqsOptions takingDeadLetters() {
+    return new SqsOptions(attributes, tags, redrive, modifiedAtMicros, purgedAtMicros, moves, true);
+  }
+
   public SqsOptions withAttributes(Map<String, String> all, Redrive newRedrive, long atMicros) {
-    return new SqsOptions(all, tags, newRedrive, atMicros, purgedAtMicros, moves);
+    return new SqsOptions(
+        all, tags, newRedrive, atMicros, purgedAtMicros, moves, hasTakenDeadLetters);
   }
 
   public SqsOptions withTags(Map<String, String> all) {
-    return new SqsOptions(attributes, all, redrive, modifiedAtMicros, purgedAtMicros, moves);
+    return new SqsOptions(
+        attributes, all, redrive, modifiedAtMicros, purgedAtMicros, moves, hasTakenDeadLetters);
   }
 
   public SqsOptions purgedAt(long micros) {
-    return new SqsOptions(attributes, tags, redrive, modifiedAtMicros, micros, moves);
+    return new SqsOptions(
+        attributes, tags, redrive, modifiedAtMicros, micros, moves, hasTakenDeadLetters);
   }
 
   public SqsOptions withMoves(List<MoveTask> all) {
-    return new SqsOptions(attributes, tags, redrive, modifiedAtMicros, purgedAtMicros, all);
+    return new SqsOptions(
+        attributes, tags, redrive, modifiedAtMicros, purgedAtMicros, all, hasTakenDeadLetters);
   }
 
   /** The same options after the newest move task has changed. */

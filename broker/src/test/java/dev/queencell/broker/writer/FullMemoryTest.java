@@ -175,7 +175,7 @@ class FullMemoryTest {
     sqs.send(queue, known, NO_LIMIT, QueueCaps.NONE).join();
     fill(tenant);
     var tags = Map.of("a", "x".repeat(250), "b", "x".repeat(250));
-    var tagged = new SqsOptions(Map.of(), tags, null, 0, 0, List.of());
+    var tagged = new SqsOptions(Map.of(), tags, null, 0, 0, List.of(), false);
 
     assertRefused(() -> sqs.create(tenant, "new", plain, NO_LIMIT));
     assertRefused(() -> EngineResults.await(sqs.send(queue, fresh, NO_LIMIT, QueueCaps.NONE)));

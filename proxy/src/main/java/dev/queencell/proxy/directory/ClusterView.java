@@ -20,6 +20,8 @@ import tools.jackson.databind.node.ObjectNode;
  * @param brokerTenantUuid the tenant's id at the broker
  * @param planCode empty for a code that no header can carry
  * @param isMonthUsedUp whether the monthly quota blocks pushes
+ * @param isStorageFull whether its broker last reported that it refuses pushes for the storage
+ *     quota
  * @param brokers the brokers of its cell, the installation that hosts it
  * @param cellAuthorization the {@code Authorization} header for the broker, or null for none
  * @param terms the tenant-state service's JSON of everything but the ids and the slug (short name);
@@ -34,6 +36,7 @@ public record ClusterView(
     ClusterLimits limits,
     Set<Feature> features,
     boolean isMonthUsedUp,
+    boolean isStorageFull,
     String cellSlug,
     CellBrokers brokers,
     String cellAuthorization,
@@ -61,6 +64,7 @@ public record ClusterView(
         ClusterLimits.of(view.get("limits")),
         features(view.path("features")),
         view.at("/blocks/monthly").asBoolean(false),
+        view.at("/blocks/storage").asBoolean(false),
         view.at("/cell/slug").stringValue(),
         CellBrokers.read(view.path("cell")),
         secret.isString() ? "Bearer " + secret.stringValue() : null,
@@ -85,6 +89,7 @@ public record ClusterView(
         limits,
         features,
         isMonthUsedUp,
+        isStorageFull,
         cellSlug,
         brokers,
         cellAuthorization,

@@ -3,9 +3,11 @@ package dev.queencell.proxy.inventory;
 import static java.util.stream.Collectors.toSet;
 
 import dev.queencell.api.plan.Holdings;
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.plan.ScheduledRuns;
 import dev.queencell.api.route.Feature;
 import dev.queencell.platform.Json;
+import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Inventory;
@@ -28,6 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
 
 /**
  * Reads clusters' inventories (their queues, partition counts and stored bytes) from the brokers
@@ -51,12 +54,14 @@ public final class BrokerInventory implements Inventory {
    * @param partitionsByQueue the partitions of each queue that count against the plan: all but the
    *     empty ones
    * @param retainedBytes the stored bytes of all queues; null when not reported
+   * @param isFull whether the broker refuses pushes for the storage quota; null when not reported
    * @param holdings a breakdown of the stored bytes; null when not reported
    * @param scheduledRuns null for a cluster that never had a schedule
    */
   record Queues(
       Map<String, Long> partitionsByQueue,
       Long retainedBytes,
+      Boolean isFull,
       Holdings holdings,
       ScheduledRuns scheduledRuns) {}
 
@@ -120,7 +125,7 @@ public final class BrokerInventory implements Inventory {
 
   /**
    * The inventories of some clusters, without those that the broker does not report. The call also
-   * sends the broker which of the clusters are blocked.
+   * sends the broker which of the clusters are blocked, and their storage quotas.
    */
   Map<ClusterView, Queues> ofAll(Cell cell, List<ClusterView> clusters) throws IOException {
     var found = new HashMap<ClusterView, Queues>();
@@ -134,6 +139,7 @@ public final class BrokerInventory implements Inventory {
           .filter(BrokerInventory::isBlocked)
           .map(ClusterView::brokerTenantUuid)
           .forEach(body.putArray("blocked")::add);
+      body.set("storageQuotas", storageQuotas(rest));
       var request = new HttpPost(owners.of(cell.brokers()).url(MANY));
       request.setEntity(new ByteArrayEntity(Json.bytes(body), ContentType.APPLICATION_JSON));
       var listed = callCell(cell, request).path("tenants");
@@ -146,6 +152,17 @@ public final class BrokerInventory implements Inventory {
       }
     }
     return found;
+  }
+
+  private static ArrayNode storageQuotas(List<ClusterView> clusters) {
+    var quotas = Json.mapper().createArrayNode();
+    for (var cluster : clusters) {
+      long bytes = cluster.limits().get(PlanLimit.MAX_RETAINED_BYTES);
+      if (bytes != ClusterLimits.UNLIMITED) {
+        quotas.addObject().put("tenant", cluster.brokerTenantUuid()).put("bytes", bytes);
+      }
+    }
+    return quotas;
   }
 
   /** Calls a broker without a tenant; an empty object if the broker does not offer the call. */
@@ -197,7 +214,8 @@ public final class BrokerInventory implements Inventory {
     }
     var holdings = Holdings.of(document.path("holdings"));
     var runs = ScheduledRuns.of(document.path("scheduledRuns"));
-    return Optional.of(new Queues(partitions, known ? retained : null, holdings, runs));
+    var isFull = document.path("full").booleanValueOpt().orElse(null);
+    return Optional.of(new Queues(partitions, known ? retained : null, isFull, holdings, runs));
   }
 
   /** The document; a missing node where there is none. */

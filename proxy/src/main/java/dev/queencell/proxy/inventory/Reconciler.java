@@ -38,6 +38,9 @@ import org.slf4j.LoggerFactory;
  * inventory call also sends the broker whether the cluster is blocked, and returns the count of its
  * scheduled runs. A cluster whose block begins or ends is read within a second.
  *
+ * <p>Only the broker knows whether a cluster's storage is full, and somebody is waiting to see that
+ * end. So a full cluster is read within a second of a change, and every few seconds while in use.
+ *
  * <p>An unreachable broker or an unusable response changes nothing. If a broker can't list the
  * changes, each cluster with a cap on storage, queues or partitions is read.
  */
@@ -49,6 +52,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
 
   private static final long PAUSE_MS_MAX = 1_000;
   private static final long CHANGES_PAUSE_MS = 1_000;
+  private static final long FULL_PAUSE_MS = 5_000;
 
   /** After a start of broker or proxy, the idle clusters are read over so many rounds. */
   private static final int IDLE_ROUNDS = 5;
@@ -84,6 +88,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
     long pauseMs = intervalMs - ThreadLocalRandom.current().nextLong(intervalMs / 10 + 1);
     housekeeping.every("reconcile", pauseMs, pauseMs, this::round);
     housekeeping.every("send push blocks", CHANGES_PAUSE_MS, CHANGES_PAUSE_MS, this::sendBlocks);
+    housekeeping.every("read full clusters", FULL_PAUSE_MS, FULL_PAUSE_MS, this::readFull);
   }
 
   @Override
@@ -151,7 +156,8 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
         }
         if (!cluster.equals(reported.get(cluster.id()))) {
           boolean isKnown = use.ofKnown(cluster.id()) != null || reported.containsKey(cluster.id());
-          (hasChanged || isKnown || BrokerInventory.isBlocked(cluster) ? due : idle).add(cluster);
+          boolean isBlocked = BrokerInventory.isBlocked(cluster) || cluster.isStorageFull();
+          (hasChanged || isKnown || isBlocked ? due : idle).add(cluster);
         }
       }
       cursors.put(cell, changes.next());
@@ -178,22 +184,40 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
     }
   }
 
-  /** Reads the clusters whose block has begun or ended. What fails here, the next round does. */
+  /** Reads the changed clusters whose block has begun or ended, or may have ended. */
   private void sendBlocks() {
     var ids = List.copyOf(changedIds);
     ids.forEach(changedIds::remove);
-    var byCell =
+    readAhead(
         ids.stream()
             .flatMap(this::held)
-            .filter(cluster -> BrokerInventory.isBlocked(cluster) != wasBlocked(cluster.id()))
-            .collect(Collectors.groupingBy(Cell::of));
-    // A cursor shows that the broker offers the call.
-    byCell.keySet().retainAll(cursors.keySet());
-    for (var cell : byCell.keySet()) {
+            .filter(one ->
+                BrokerInventory.isBlocked(one) != wasBlocked(one.id()) || one.isStorageFull())
+            // A cursor shows that the broker offers the call.
+            .filter(one -> cursors.containsKey(Cell.of(one))));
+  }
+
+  /** Reads the clusters in use that are known to be full, or have just been refused for that. */
+  private void readFull() {
+    var ids = new ArrayList<String>();
+    for (var cluster : use.inUse()) {
+      var own = use.ofKnown(cluster.id());
+      if (own != null && (own.wasRefusedStorage || cluster.isStorageFull())) {
+        own.wasRefusedStorage = false;
+        ids.add(cluster.id());
+      }
+    }
+    readAhead(ids.stream().flatMap(this::held));
+  }
+
+  /** Reads some clusters ahead of the next round, which makes up for what fails here. */
+  private void readAhead(Stream<ClusterView> clusters) {
+    for (var ofCell : clusters.collect(Collectors.groupingBy(Cell::of)).entrySet()) {
       try {
-        read(cell, byCell.get(cell).stream(), true);
+        read(ofCell.getKey(), ofCell.getValue().stream(), true);
       } catch (IOException e) {
-        LOG.debug("can't send push blocks to {}, will retry: {}", cell, e.toString());
+        LOG.debug(
+            "can't read blocked clusters of {}, will retry: {}", ofCell.getKey(), e.toString());
       }
     }
   }

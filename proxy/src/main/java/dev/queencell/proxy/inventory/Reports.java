@@ -57,6 +57,7 @@ record Reports(StateClient state) {
 
   private static ObjectNode report(ClusterView cluster, Queues found, int queuesMax) {
     var report = Json.object().put("id", cluster.id()).put("retained_bytes", found.retainedBytes());
+    report.put("full", found.isFull());
     report.put("complete", found.partitionsByQueue().size() <= queuesMax);
     if (found.holdings() != null) {
       report.set("holdings", found.holdings().toJson());

@@ -276,6 +276,9 @@ public final class Allowance {
   /** Refunds the message tokens after the broker's refusal for a cap or the storage quota. */
   public void refusedByBroker(Reason reason) {
     rules.notes.blocked(cluster, reason.label());
+    if (reason == Reason.STORAGE) {
+      use.wasRefusedStorage = true;
+    }
     if (!shadowDenied) {
       use.giveBackMessages(pushItems);
     }

@@ -49,6 +49,9 @@ public final class ClusterUse {
   /** Kept for the cluster's next call to its broker; null before the first. */
   public volatile TenantHeaders headers;
 
+  /** The broker has refused a request for the storage quota since the cluster's last inventory. */
+  public volatile boolean wasRefusedStorage;
+
   private final CellUse cell;
   private final ConsumerCredit credit = new ConsumerCredit();
   private final AtomicInteger parked = new AtomicInteger();

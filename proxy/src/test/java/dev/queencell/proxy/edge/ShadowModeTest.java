@@ -185,6 +185,7 @@ class ShadowModeTest {
         limits,
         Set.of(),
         false,
+        false,
         "cell",
         new CellBrokers(List.of(new BrokerAddress("127.0.0.1", 1))),
         null,

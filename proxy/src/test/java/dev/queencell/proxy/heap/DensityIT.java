@@ -143,12 +143,22 @@ class DensityIT {
   }
 
   @Test
-  void aRefusalBeginsAndEndsWithoutAnInventory() throws Exception {
+  void aRefusalBeginsAndEndsAndIsReportedWithoutARound() throws Exception {
     provision("brief", 1);
     sql("UPDATE plans SET max_retained_bytes = 100 WHERE code = 'brief'");
     proxy = bench.proxy(Map.of("QUEEN_PROXY_RECONCILE_MS", "3600000"));
     Await.until("the quota is used up", DEADLINE, () -> push("brief1", "q", "p") == 403);
+    var full =
+        "SELECT count(*) FROM queen_proxy.storage_states s JOIN queen_proxy.clusters c"
+            + " ON c.id = s.cluster_id WHERE c.slug = 'brief1' AND over_quota";
+    Await.until("that is reported", DEADLINE, () -> bench.number(full) == 1);
     assertEquals(200, call("brief1", "DELETE", "/api/v1/resources/queues/q").send().status());
+    Await.until(
+        "its end is reported while the cluster is in use",
+        DEADLINE,
+        () ->
+            call("brief1", "GET", "/api/v1/resources/queues").send().status() == 200
+                && bench.number(full) == 0);
     Await.until("there is room", DEADLINE, () -> push("brief1", "q", "p") == 201);
   }
 

@@ -27,6 +27,7 @@ final class TestClusters {
         limits,
         Set.of(features),
         false,
+        false,
         "cell",
         new CellBrokers(List.of(new BrokerAddress("127.0.0.1", 1))),
         null,

@@ -191,11 +191,14 @@ public record ClusterRoutes(
     return transactions.read(tx -> withTerms(tx, cluster)).put("ok", true);
   }
 
-  /** A cluster with what the proxies apply to it: its limits, and the block of a quota. */
+  /**
+   * A cluster with what the proxies apply to it: its limits, the block of a quota, and its size.
+   */
   static ObjectNode withTerms(Tx tx, Cluster cluster) throws SQLException {
     var view = EdgeViews.clusterById(tx, cluster.id());
     return tree(cluster)
         .put("push_block", EdgeViews.pushBlock(view))
+        .put("retained_bytes", Use.of(tx, cluster.id()).retainedBytes())
         .set("limits", view.get("limits"));
   }
 

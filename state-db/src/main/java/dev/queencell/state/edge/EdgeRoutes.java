@@ -205,7 +205,12 @@ public record EdgeRoutes(
     var holdings = Holdings.of(report.optional("holdings").value());
     var runs = ScheduledRuns.of(report.optional("scheduled_runs").value());
     return new Storage.Inventory(
-        retained, holdings, report.optional("complete").or(false).flag(), queues, runs);
+        retained,
+        report.optional("full").flag(),
+        holdings,
+        report.optional("complete").or(false).flag(),
+        queues,
+        runs);
   }
 
   private Object fullestQuotas() {

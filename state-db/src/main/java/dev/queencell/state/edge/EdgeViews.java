@@ -9,7 +9,6 @@ import dev.queencell.state.control.Refusal;
 import dev.queencell.state.policy.EffectiveLimits;
 import dev.queencell.state.policy.EffectiveStatus;
 import dev.queencell.state.policy.Features;
-import dev.queencell.state.policy.StorageQuota;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
@@ -100,13 +99,7 @@ public final class EdgeViews {
     var limits = EffectiveLimits.ofRow(row.get("plan"), row.get("overrides"));
     var status =
         EffectiveStatus.of(row.get("tenant_status").stringValue(), row.get("status").stringValue());
-    // Uses the current quota, so that a raised one need not wait for the next measurement.
-    boolean storage =
-        row.get("storage_over").booleanValue()
-            && StorageQuota.over(
-                true,
-                limits.get(PlanLimit.MAX_RETAINED_BYTES),
-                row.get("storage_bytes").longValue());
+    boolean storage = row.get("storage_over").booleanValue();
     var quota = limits.get(PlanLimit.MONTHLY_MSGS_QUOTA);
     boolean monthly = quota != null && row.get("month_msgs").longValue() >= quota;
     row.set("features", Features.effective(row.get("features"), row.get("overrides")));

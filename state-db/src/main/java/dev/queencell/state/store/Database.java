@@ -212,9 +212,14 @@ public final class Database implements AutoCloseable {
     }
     // The parameters of a statement may hold secrets: PostgreSQL's own text names columns at most.
     LOG.error("database failed: SQLSTATE {}: {}", state, e.getMessage());
-    return Primary.isLost(e) || STATEMENT_CANCELLED.equals(state)
-        ? new HttpProblem(
-            503, "the tenant-state database is unavailable or overloaded", "unavailable")
+    var unavailable =
+        new HttpProblem(
+            503, "the tenant-state database is unavailable or overloaded", "unavailable");
+    if (Primary.isLost(e)) {
+      return Primary.isReadOnly(e) ? unavailable : unavailable.because("database_unreachable");
+    }
+    return STATEMENT_CANCELLED.equals(state)
+        ? unavailable
         : new HttpProblem(500, "the tenant-state database refused the request", "internal");
   }
 

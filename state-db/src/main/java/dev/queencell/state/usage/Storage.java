@@ -9,7 +9,6 @@ import dev.queencell.state.control.ClusterRow;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.policy.EffectiveLimits;
 import dev.queencell.state.policy.MonthlyQuota;
-import dev.queencell.state.policy.StorageQuota;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,9 +20,9 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Records each cluster's storage at its broker, as a proxy last reported it: its queues, and
- * whether its bytes exceed its quota. A cluster is a tenant's set of queues. This is only for
- * bills, emails and the console; the broker enforces the quota. Reports are serialised, so several
- * proxies may send them.
+ * whether the broker refuses pushes for its quota. A cluster is a tenant's set of queues. This is
+ * only for bills, emails and the console; the broker enforces the quota. Reports are serialised, so
+ * several proxies may send them.
  */
 public final class Storage {
   /** A queue and how many partitions it has. */
@@ -33,12 +32,14 @@ public final class Storage {
    * A cluster's queues and stored bytes, as a proxy polled them from the broker.
    *
    * @param retainedBytes null if the broker did not report them
+   * @param isFull whether the broker refuses pushes for the quota; null if not reported
    * @param holdings the breakdown of these bytes; null if not reported
    * @param complete false if the list of queues is truncated
    * @param scheduledRuns for {@link Metering#countRuns}; null if not reported
    */
   public record Inventory(
       Long retainedBytes,
+      Boolean isFull,
       Holdings holdings,
       boolean complete,
       List<Queue> queues,
@@ -76,7 +77,8 @@ public final class Storage {
       if (now.retainedBytes() == null) {
         continue;
       }
-      boolean over = judge(tx, known, now.retainedBytes(), warnPercent);
+      boolean over = Objects.requireNonNullElse(now.isFull(), known.overQuota());
+      note(tx, known, now.retainedBytes(), over, warnPercent);
       if (over != known.overQuota()
           || !now.retainedBytes().equals(known.retainedBytes())
           || !Objects.equals(now.holdings(), Holdings.of(known.holdings()))) {
@@ -95,13 +97,13 @@ public final class Storage {
     putQueues(tx, clusters.stream().map(Known::id).toList(), seen);
   }
 
-  /** Whether the cluster is over its quota after a measurement; audits and announces a change. */
-  private static boolean judge(Mutation tx, Known known, long measuredBytes, int warnPercent)
+  /** Audits the beginning and the end of a block, and announces a quota that is running out. */
+  private static void note(
+      Mutation tx, Known known, long measuredBytes, boolean over, int warnPercent)
       throws SQLException {
     var capBytes =
         EffectiveLimits.one(
             PlanLimit.MAX_RETAINED_BYTES, known.maxRetainedBytes(), known.overrides());
-    boolean over = StorageQuota.over(known.overQuota(), capBytes, measuredBytes);
     var bytes =
         Json.object().put("retained_bytes", measuredBytes).put("max_retained_bytes", capBytes);
     if (over != known.overQuota()) {
@@ -113,7 +115,6 @@ public final class Storage {
         && MonthlyQuota.of(measuredBytes, capBytes, warnPercent) != MonthlyQuota.NONE) {
       announce(tx, known, over, bytes);
     }
-    return over;
   }
 
   /** Puts a notice of each level into the outbox once a month, however often the bytes cross it. */

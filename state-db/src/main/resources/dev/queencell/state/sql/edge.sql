@@ -6,8 +6,7 @@ SELECT c.id, c.slug, c.tenant_id, c.broker_tenant_uuid, p.code AS plan_code, c.s
                 jsonb_build_object('slug', l.slug, 'base_url', l.base_url, 'standby_urls', l.standby_urls,
                                    'secret', l.cell_secret)) AS cell,
        to_jsonb(p) AS plan, p.features,
-       coalesce(s.over_quota, false) AS storage_over,
-       coalesce(s.retained_bytes, 0) AS storage_bytes, coalesce(m.msgs, 0) AS month_msgs
+       coalesce(s.over_quota, false) AS storage_over, coalesce(m.msgs, 0) AS month_msgs
 FROM queen_proxy.clusters c
 JOIN queen_proxy.tenants t ON t.id = c.tenant_id
 JOIN queen_proxy.plans p ON p.id = c.plan_id

@@ -122,29 +122,35 @@ LIMIT ?;
 
 -- name: current_messages
 -- outbox_open downwards, and primary keys. The open notices that are still true. Takes the percent of a quota from which
--- a tenant is warned. A quota is announced anew in each month, and its block replaces its warning.
-SELECT id, kind, to_char(created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS created_at, payload
+-- a tenant is warned. A quota is announced anew in each month, and its block replaces its warning. A quota's notice has
+-- the present figures.
+SELECT id, kind, to_char(created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS created_at,
+       payload || coalesce(quota.figures, '{}') AS payload
 FROM queen_proxy.outbox o
+LEFT JOIN LATERAL (
+  SELECT jsonb_build_object(q.used_name, q.used, q.name, l.cap) AS figures
+  FROM queen_proxy.clusters c
+  JOIN queen_proxy.plans p ON p.id = c.plan_id
+  CROSS JOIN LATERAL (
+    SELECT 'max_retained_bytes', 'retained_bytes', retained_bytes, over_quota FROM queen_proxy.storage_states
+    WHERE cluster_id = c.id AND starts_with(kind, 'cluster_storage')
+    UNION ALL
+    SELECT 'monthly_msgs_quota', 'msgs', msgs, blocked FROM queen_proxy.usage_months
+    WHERE cluster_id = c.id AND starts_with(kind, 'cluster_monthly')
+      AND month = date_trunc('month', now() AT TIME ZONE 'UTC')::date
+  ) AS q (name, used_name, used, blocks)
+  CROSS JOIN LATERAL (SELECT coalesce(c.limit_overrides -> q.name, to_jsonb(p) -> q.name)) AS l (cap)
+  WHERE c.id = (payload ->> 'cluster_id')::uuid AND q.blocks = (kind ~ 'blocked$')
+    AND 100 * q.used::numeric >= ?1 * (l.cap #>> '{}')::numeric
+  LIMIT 1
+) AS quota ON true
 WHERE consumed_at IS NULL AND recipient IS NULL AND CASE
   WHEN starts_with(kind, 'tenant_') THEN (
     SELECT CASE kind WHEN 'tenant_dormant' THEN dormant_since IS NOT NULL
                      WHEN 'tenant_closed' THEN deletion_at IS NOT NULL
                      ELSE deletion_at IS NULL END
     FROM queen_proxy.tenants WHERE id = (payload ->> 'tenant_id')::uuid)
-  ELSE created_at >= date_trunc('month', now(), 'UTC') AND (
-    SELECT q.blocks = (kind ~ 'blocked$')
-           AND 100 * q.used::numeric >= ?1 * (coalesce(c.limit_overrides -> q.name, to_jsonb(p) -> q.name) #>> '{}')::numeric
-    FROM queen_proxy.clusters c
-    JOIN queen_proxy.plans p ON p.id = c.plan_id
-    CROSS JOIN LATERAL (
-      SELECT 'max_retained_bytes', retained_bytes, over_quota FROM queen_proxy.storage_states
-      WHERE cluster_id = c.id AND starts_with(kind, 'cluster_storage')
-      UNION ALL
-      SELECT 'monthly_msgs_quota', msgs, blocked FROM queen_proxy.usage_months
-      WHERE cluster_id = c.id AND starts_with(kind, 'cluster_monthly')
-        AND month = date_trunc('month', now() AT TIME ZONE 'UTC')::date
-    ) AS q (name, used, blocks)
-    WHERE c.id = (payload ->> 'cluster_id')::uuid)
+  ELSE created_at >= date_trunc('month', now(), 'UTC') AND quota.figures IS NOT NULL
   END
 ORDER BY o.created_at DESC
 LIMIT ?2;

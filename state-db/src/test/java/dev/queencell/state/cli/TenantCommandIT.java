@@ -210,7 +210,7 @@ class TenantCommandIT {
         List.of(), run("list", "--search", "%", "--json").json().findValuesAsString("slug"));
 
     var id = run("show", "initech", "--json").json().at("/clusters/0/id").stringValue();
-    state.client().report(id, Json.object().put("retained_bytes", 2_000_000_000));
+    state.client().report(id, Json.object().put("retained_bytes", 2_000_000_000).put("full", true));
     var top = run("top", "--rows", "2", "--json").json();
     assertEquals(List.of("initech", "acme"), top.findValuesAsString("tenant"));
     assertEquals("storage", top.at("/standings/0/push_block").stringValue());

@@ -158,7 +158,10 @@ class EveryMutationIT {
         1,
         1,
         "storage_quota_blocked",
-        () -> state.client().report(cluster, Json.object().put("retained_bytes", 1L << 50)));
+        () ->
+            state
+                .client()
+                .report(cluster, Json.object().put("retained_bytes", 1L << 50).put("full", true)));
   }
 
   private void endTenant() throws SQLException {

@@ -45,30 +45,21 @@ class EdgeSharingIT {
   }
 
   @Test
-  void storageBlocksAboveTheCapAndReleasesAtNinetyPercent() throws Exception {
+  void storageIsBlockedWhileTheBrokerReportsItWhateverTheSize() throws Exception {
     var cluster = state.tenant("acme");
     state.override(cluster, "{\"max_retained_bytes\": 1000}");
     var feed = state.feedStart();
-    assertFalse(storage(cluster, 1000L), "the cap itself is fine");
-    assertTrue(storage(cluster, 1001L));
-    assertTrue(storage(cluster, null), "an unknown size changes nothing");
-    assertTrue(storage(cluster, 950L));
+    assertFalse(storage(cluster, 950, false));
+    assertTrue(storage(cluster, 950, true));
+    assertTrue(storage(cluster, 10, null), "a report without a verdict changes nothing");
     state.restart();
     assertTrue(state.view(cluster).at("/blocks/storage").booleanValue(), "a restart keeps it");
-    assertFalse(storage(cluster, 900L));
-    assertFalse(storage(cluster, 950L));
+    assertFalse(storage(cluster, 950, false));
     assertEquals(List.of("cluster", "cluster"), state.changesAfter(feed));
     assertEquals(
         2,
         state.count(
             "SELECT count(*) FROM queen_proxy.operations WHERE action LIKE 'storage_quota_%'"));
-    storage(cluster, 2000L);
-    state.override(cluster, "{\"max_retained_bytes\": 2200}");
-    assertTrue(state.view(cluster).at("/blocks/storage").booleanValue(), "above nine tenths");
-    state.override(cluster, "{\"max_retained_bytes\": 3000}");
-    assertFalse(state.view(cluster).at("/blocks/storage").booleanValue(), "a higher cap, at once");
-    state.override(cluster, "{\"max_retained_bytes\": null}");
-    assertFalse(state.view(cluster).at("/blocks/storage").booleanValue(), "no cap, no block");
   }
 
   @Test
@@ -241,7 +232,7 @@ class EdgeSharingIT {
   void aLargerPlanReplacesTheQuotaThatAnUpgradeHasRaised() throws Exception {
     var cluster = state.tenant("raised");
     state.override(cluster, "{\"max_retained_bytes\": 12800}");
-    storage(cluster, 6400L);
+    storage(cluster, 6400, false);
     state.execute(
         "UPDATE queen_proxy.storage_states SET raised_quota = 12800 WHERE cluster_id = '%s'"
             .formatted(cluster));
@@ -251,8 +242,8 @@ class EdgeSharingIT {
     assertEquals(20L << 30, state.view(cluster).at("/limits/max_retained_bytes").longValue());
   }
 
-  private boolean storage(String cluster, Long bytes) {
-    inventory(cluster, bytes, true);
+  private boolean storage(String cluster, long bytes, Boolean isFull) {
+    state.client().report(cluster, Json.object().put("retained_bytes", bytes).put("full", isFull));
     return state.view(cluster).at("/blocks/storage").booleanValue();
   }
 

@@ -1,7 +1,6 @@
 package dev.queencell.state.policy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.math.BigInteger;
@@ -46,25 +45,5 @@ class QuotaPropertiesTest {
     for (var level : MonthlyQuota.values()) {
       assertEquals(level, MonthlyQuota.named(level.wireName()));
     }
-  }
-
-  @Property
-  void storageBlocksAboveTheCapAndHoldsDownToNinetyPercent(
-      @ForAll boolean over,
-      @ForAll @LongRange(min = 0, max = MAX) long cap,
-      @ForAll @LongRange(min = 0, max = MAX) long measured) {
-    boolean release =
-        BigInteger.valueOf(measured)
-                .multiply(BigInteger.TEN)
-                .compareTo(BigInteger.valueOf(cap).multiply(BigInteger.valueOf(9)))
-            <= 0;
-    boolean expected = measured > cap || (over && !release);
-    assertEquals(expected, StorageQuota.over(over, cap, measured));
-  }
-
-  @Example
-  void withoutACapNothingBlocks() {
-    assertFalse(StorageQuota.over(true, null, MAX));
-    assertFalse(StorageQuota.over(true, 0L, 0), "an empty cluster is never blocked");
   }
 }

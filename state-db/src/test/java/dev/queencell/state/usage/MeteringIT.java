@@ -262,7 +262,7 @@ class MeteringIT {
     assertEquals(List.of(), currentKinds());
 
     state.override(cluster, "{\"max_retained_bytes\": 100}");
-    state.client().report(cluster, Json.object().put("retained_bytes", 101));
+    state.client().report(cluster, Json.object().put("retained_bytes", 101).put("full", true));
     assertEquals(List.of("cluster_storage_quota_blocked"), currentKinds());
     state.override(cluster, "{\"max_retained_bytes\": 1000}");
     assertEquals(List.of(), currentKinds());

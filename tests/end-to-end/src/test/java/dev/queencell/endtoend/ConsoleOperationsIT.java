@@ -1,17 +1,20 @@
 package dev.queencell.endtoend;
 
-import java.sql.SQLException;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
+import java.sql.SQLException;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
@@ -56,6 +59,82 @@ class ConsoleOperationsIT extends ConsoleFixture {
     Await.until(
         "the proxy is served",
         () -> cluster.send("GET", "/api/v1/resources/queues", "").status() == 200);
+  }
+
+  @Test
+  @Breadth
+  void theCellsPageNamesTheDatabaseThatIsDown() {
+    cluster.push("orders", "p", 1);
+    open(OPERATOR, "cell");
+    assertThat(health("pg")).hasText("healthy");
+    List.of(500, 503).forEach(this::expectRefusal);
+    try {
+      cell.processes.messages.stop();
+      assertThat(health("pg")).hasText("unhealthy");
+      var item = Map.of("queue", "orders", "transactionId", "spooled", "payload", 2);
+      var pushed = cluster.post("/api/v1/push", Map.of("items", List.of(item)));
+      assertEquals("buffered", pushed.findValue("status").asString(), pushed::toString);
+      page.reload();
+      sees("PostgreSQL is down");
+      sees("its disk spool holds 1 message");
+      assertThat(health("pg")).hasText("unhealthy");
+      assertThat(health("broker")).hasText("healthy");
+      assertThat(row("Pops").locator(".badge")).hasText("running");
+      assertThat(page.locator("[data-failure]")).hasCount(0);
+    } finally {
+      cell.processes.revive(ConsoleCell.proxySettings("trusted"));
+    }
+    assertThat(health("pg")).hasText("healthy");
+    try {
+      cell.processes.tenants.stop();
+      assertThat(row("statepg")).containsText("not running");
+      assertThat(health("state")).hasText("healthy");
+    } finally {
+      cell.processes.tenants.start();
+    }
+    assertThat(health("statepg")).hasText("healthy");
+  }
+
+  @Test
+  void aFullClusterIsShownAsTheBrokerSeesItWithTheQuotaThatIsEnough() {
+    cluster.set("overrides", Map.of("max_retained_bytes", 20 * 1024));
+    cluster.push("orders", "p", Base64.getEncoder().encodeToString(noise(30 * 1024)));
+    Await.until("pushes are refused", () -> pushStatus() == 403);
+    Await.until("that is reported", () -> overview().at("/storage/over_quota").asBoolean());
+    long stored = overview().at("/storage/retained_bytes").asLong();
+
+    open(OPERATOR, "tenant?tenant=acme&of=" + cluster.slug());
+    override("Stored data", "Stored data, bytes", Long.toString(stored + 1024));
+    sees("Saved, but pushes are still refused");
+    assertEquals(403, pushStatus());
+    var quota = "its quota is %d KiB".formatted(Math.round(stored / 1024.0) + 1);
+    follow("Tenants");
+    assertThat(page.locator(".strip:has-text('%s has used')".formatted(cluster.slug())))
+        .containsText(quota);
+    open(OPERATOR, "tenant?tenant=acme&of=" + cluster.slug());
+    var strip = page.locator(".strip:has-text('Pushes of %s are')".formatted(cluster.slug()));
+    assertThat(strip).containsText(quota);
+    var enough = strip.textContent().replaceFirst("(?s).*with a quota of (.*)\\..*", "$1");
+    override("Stored data", "Stored data, bytes", enough);
+    sees("Stored data in force: " + enough);
+    Await.until("the block has ended", () -> overview().get("push_block").isNull());
+    assertEquals(201, pushStatus());
+    cluster.set("overrides", Map.of());
+  }
+
+  private static byte[] noise(int length) {
+    var bytes = new byte[length];
+    new Random(1).nextBytes(bytes);
+    return bytes;
+  }
+
+  private int pushStatus() {
+    var body = "{\"items\":[{\"queue\":\"orders\",\"payload\":1}]}";
+    return cluster.send("POST", "/api/v1/push", body).status();
+  }
+
+  private JsonNode overview() {
+    return cluster.get("/api/console/overview");
   }
 
   private Locator health(String process) {
@@ -229,6 +308,20 @@ class ConsoleOperationsIT extends ConsoleFixture {
       assertThat(row("Requests per second").locator("[data-title='In force']"))
           .hasText("not enforced");
       assertThat(row("Stored data").locator("[data-title='In force']")).containsText("iB");
+      override("Requests per second", "9");
+      sees("It is not enforced in shadow mode");
+      // The tests' cell has no control group that could throttle it.
+      page.route(
+          "**/api/cp/history*",
+          route ->
+              route.fulfill(
+                  new Route.FulfillOptions()
+                      .setContentType("application/json")
+                      .setBody("{\"samples\":[{\"throttled_share\":0.77}]}")));
+      follow("Operations");
+      sees("Limits are in shadow mode");
+      assertThat(page.locator(".strip.warn:has-text('CPU cap')")).containsText("throttled in 77%");
+      page.goBack();
     } finally {
       cell.control("PUT", "/settings", Collections.singletonMap("enforce", null));
       cluster.set("status", Map.of("status", "active"));
@@ -294,8 +387,12 @@ class ConsoleOperationsIT extends ConsoleFixture {
   }
 
   private void override(String limit, String value) {
+    override(limit, limit, value);
+  }
+
+  private void override(String limit, String label, String value) {
     pressIn(limit, "Override limit");
-    field(limit).fill(value);
+    field(label).fill(value);
     confirm("Save");
   }
 

@@ -99,6 +99,28 @@ class ConsoleSqsIT extends ConsoleFixture {
     sees("The message moves to the dead-letter queue inv-dlq");
     confirm("Dead-letter");
     sees("This dead-letter queue of inv holds 1 message");
+
+    sqs.sqs("CreateQueue", redriving("reminders")).ok();
+    open(ADMIN, "queues");
+    assertThat(row("1 in inv-dlq (shared by 2 queues)")).hasCount(2);
+    sqs.sqs("DeleteQueue", "{'QueueUrl':'reminders'}").ok();
+    sqs.sqs("SetQueueAttributes", "{'QueueUrl':'inv','Attributes':{'RedrivePolicy':''}}").ok();
+    open(ADMIN, "dead-letters");
+    sees("1 dead letter in inv-dlq");
+    sees("name it in a redrive policy again");
+    assertThat(row("invoice")).hasCount(1);
+    assertThat(page.getByText("The progress of redrives is unknown")).hasCount(0);
+  }
+
+  /** The request for a queue whose dead-letter queue is inv-dlq. */
+  private static String redriving(String name) {
+    var policy =
+        Json.object()
+            .put("deadLetterTargetArn", "arn:aws:sqs:us-east-1:000000000000:inv-dlq")
+            .put("maxReceiveCount", 1);
+    var queue = Json.object().put("QueueName", name);
+    queue.putObject("Attributes").put("RedrivePolicy", policy.toString());
+    return queue.toString();
   }
 
   /** Also deletes a fourth message. Returns a client of the cluster at the broker. */
@@ -109,13 +131,7 @@ class ConsoleSqsIT extends ConsoleFixture {
             .client(cell.processes.brokerUrl())
             .with("x-queen-tenant", tenant.get("broker_tenant_uuid").asString());
     sqs.sqs("CreateQueue", "{'QueueName':'inv-dlq'}").ok();
-    var policy =
-        Json.object()
-            .put("deadLetterTargetArn", "arn:aws:sqs:us-east-1:000000000000:inv-dlq")
-            .put("maxReceiveCount", 1);
-    var queue = Json.object().put("QueueName", "inv");
-    queue.putObject("Attributes").put("RedrivePolicy", policy.toString());
-    sqs.sqs("CreateQueue", queue.toString()).ok();
+    sqs.sqs("CreateQueue", redriving("inv")).ok();
     sqs.sqs("SendMessage", "{'QueueUrl':'inv','MessageBody':'paid'}").ok();
     var paid = sqs.sqs("ReceiveMessage", "{'QueueUrl':'inv'}").ok().at("/Messages/0/ReceiptHandle");
     sqs.sqs("DeleteMessage", "{'QueueUrl':'inv','ReceiptHandle':%s}".formatted(paid)).ok();

@@ -10,11 +10,13 @@ import dev.queencell.broker.api.http.Refusals;
 import dev.queencell.broker.api.http.Tenancy;
 import dev.queencell.broker.api.http.Uuids;
 import dev.queencell.broker.engine.Inventory;
+import dev.queencell.broker.engine.rule.StorageRule;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
@@ -22,7 +24,7 @@ import java.util.UUID;
  * The routes under {@code /internal/api/inventory}, by which a proxy reads the queues and stored
  * bytes of many tenants in one call, and polls which tenants have changed. The call carries no
  * tenant header. The proxy also sends which tenants' cron schedules are blocked, and gets their run
- * counts for billing. Thread-safe.
+ * counts for billing. It sends their storage quotas, and learns who is full. Thread-safe.
  */
 public final class InventoryRoutes {
   private static final String PATH = "/internal/api/inventory";
@@ -59,12 +61,17 @@ public final class InventoryRoutes {
     var tenants = tenants(body.require("tenants"), "tenants");
     var blocked = Set.copyOf(tenants(body, "blocked"));
     var plans = body.texts("plans", TENANTS_MAX, PlanHeaders.CODE_CHARS_MAX);
+    var quotas = quotas(body);
     var found = new QueueCalls(calls).inventories(tenants, ROWS_MAX);
     changes.noteRead(found);
     notePlans(found, plans);
     var listed = found.stream().map(Inventory::tenant).toList();
     var runs = schedules.reconcile(listed, body.has("blocked") ? blocked : null);
-    return new Document().rows("tenants", found, one -> document(one, runs.get(one.tenant())));
+    return new Document()
+        .rows(
+            "tenants",
+            found,
+            one -> document(one, quotas.get(one.tenant()), runs.get(one.tenant())));
   }
 
   /** Records the plans' codes, only for tenants with queues, which bounds the broker's memory. */
@@ -79,15 +86,29 @@ public final class InventoryRoutes {
     new GroupCalls(calls).notePlans(codes);
   }
 
-  private static Document document(Inventory inventory, ScheduledRuns runs) {
+  private static Document document(Inventory inventory, Long quotaBytes, ScheduledRuns runs) {
     var document = Document.of("tenant", inventory.tenant().toString());
     return inventory.queues() == null
         ? document
         : document
             .put("queues", inventory.queues())
             .put("otherBytes", inventory.otherBytes())
+            .put(
+                "full",
+                quotaBytes != null
+                    && StorageRule.isFull(inventory.storedBytes(), quotaBytes, inventory.wasFull()))
             .put("holdings", inventory.holdings().toJson())
             .putUnlessNull("scheduledRuns", runs == null ? null : runs.toJson());
+  }
+
+  /** The storage quotas of the tenants that have one. */
+  private static Map<UUID, Long> quotas(Fields body) {
+    var quotas = new HashMap<UUID, Long>();
+    for (var quota : body.objects("storageQuotas", TENANTS_MAX)) {
+      var tenant = Uuids.parse(quota.text("tenant", UUID_BYTES));
+      quotas.put(tenant, quota.require("bytes").countOr(0, "bytes", 0, Long.MAX_VALUE));
+    }
+    return quotas;
   }
 
   private static List<UUID> tenants(Fields body, String name) {

@@ -47,10 +47,13 @@ record QueueDocuments(QueueView queue) {
     if (sqs == null) {
       return null;
     }
-    return sqs.redrive() == null
-        ? new Document()
-        : Document.of("deadLetterQueue", sqs.redrive().target())
-            .put("maxReceiveCount", sqs.redrive().maxReceiveCount());
+    var document = new Document();
+    if (sqs.redrive() != null) {
+      document
+          .put("deadLetterQueue", sqs.redrive().target())
+          .put("maxReceiveCount", sqs.redrive().maxReceiveCount());
+    }
+    return sqs.hasTakenDeadLetters() ? document.put("hasTakenDeadLetters", true) : document;
   }
 
   /** The host and the state of the queue's target; null without one. */

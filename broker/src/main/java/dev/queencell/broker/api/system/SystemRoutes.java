@@ -71,7 +71,10 @@ public record SystemRoutes(
   }
 
   private Document pushState() {
-    maintenance.refresh();
+    boolean databaseResponds = engine.databaseResponds();
+    if (databaseResponds) { // Else the read would hold back the spool's count when it matters.
+      maintenance.refresh();
+    }
     var spool = pushes.status();
     var failedFiles =
         Document.of("count", spool.failedFiles())
@@ -82,7 +85,7 @@ public record SystemRoutes(
     var stats =
         Document.of("pendingCount", spool.pendingRecords())
             .put("failedCount", spool.failedFiles())
-            .put("dbHealthy", engine.databaseResponds())
+            .put("dbHealthy", databaseResponds)
             .put("failedFiles", failedFiles);
     return Document.of("maintenanceMode", maintenance.pushSwitch())
         .put("popMaintenanceMode", maintenance.popPaused())

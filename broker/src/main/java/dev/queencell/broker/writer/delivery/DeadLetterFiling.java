@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.engine.MessageLimits.Redrive;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.RedriveHistory;
+import dev.queencell.broker.engine.rule.OptionsJson;
 import dev.queencell.broker.storage.QueueCount;
 import dev.queencell.broker.storage.Rows.DeadLetterRow;
 import dev.queencell.broker.storage.Segment;
@@ -215,6 +216,11 @@ public record DeadLetterFiling(
     var source = cursor.partition.queue;
     var copy = redrive.moved().apply(received(cursor, segment, offset));
     appends.move(source, target, copy.id(), copy);
+    var sqs = target.options().sqs();
+    if (sqs != null && !sqs.hasTakenDeadLetters()) {
+      directory.storeOptions(
+          target, OptionsJson.withSqs(target.options(), sqs.takingDeadLetters()));
+    }
     commit.countCopiedBytes(copy.contentBytes());
     history.add(source, QueueCount.DEAD_LETTERS, 1);
     return true;

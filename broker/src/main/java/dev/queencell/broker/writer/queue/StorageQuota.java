@@ -4,6 +4,7 @@ import dev.queencell.api.plan.Holdings;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TenantLimits;
+import dev.queencell.broker.engine.rule.StorageRule;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.HttpProblem;
 import java.util.HashMap;
@@ -18,10 +19,10 @@ import java.util.function.ToLongFunction;
  * the broker itself makes of stored messages. It measures a tenant's stored bytes at most once a
  * second.
  *
- * <p>A tenant is <em>full</em> once it reaches its quota, until it is down to nine tenths of it, so
- * that refusals don't flap. Consuming goes on meanwhile, so messages may still become dead letters
- * until the tenant exceeds its quota by a margin: the quota once more, within bounds. Workers may
- * use the first half of that margin to store the results of the jobs that they complete.
+ * <p>Consuming goes on while a tenant is {@linkplain StorageRule full}, so messages may still
+ * become dead letters until the tenant exceeds its quota by a margin: the quota once more, within
+ * bounds. Workers may use the first half of that margin to store the results of the jobs that they
+ * complete.
  *
  * <p>A method with {@link QueueCaps} uses the quota that came with the request; the others use the
  * tenant's stored limits.
@@ -29,7 +30,6 @@ import java.util.function.ToLongFunction;
 public final class StorageQuota {
   private static final long MARGIN_BYTES_MIN = 8L << 20;
   private static final long MARGIN_BYTES_MAX = 1L << 30;
-  private static final double RELEASE_SHARE = 0.9;
 
   /** A measurement visits all partitions of its tenant, so it is used for this long. */
   private static final long MEASURED_MICROS = 1_000_000;
@@ -128,7 +128,7 @@ public final class StorageQuota {
     }
     long bytes = bytesOf(tenant);
     boolean wasFull = tenants.wasFull(tenant);
-    boolean isFull = bytes >= bytesMax || (wasFull && bytes > bytesMax * RELEASE_SHARE);
+    boolean isFull = StorageRule.isFull(bytes, bytesMax, wasFull);
     if (isFull != wasFull) {
       tenants.noteFull(tenant, isFull);
     }

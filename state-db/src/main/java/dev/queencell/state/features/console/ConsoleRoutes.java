@@ -151,6 +151,7 @@ public record ConsoleRoutes(
     response
         .putObject("storage")
         .put("over_quota", overQuota)
+        .put("retained_bytes", use.retainedBytes())
         .set("max_retained_bytes", limits.get("max_retained_bytes"));
     response.set("limits", limits);
     response.set(

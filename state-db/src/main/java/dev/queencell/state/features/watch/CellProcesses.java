@@ -123,6 +123,9 @@ public final class CellProcesses {
             .map(
                 response -> Json.readObjectOrEmpty(response.body()).path("database").asString(null))
             .ifPresent(word -> health.put("pg", new Health(word.equals("connected"), word)));
+        if (Boolean.FALSE.equals(health.get("pg").healthy)) {
+          health.put("broker", new Health(true, "waiting for PostgreSQL"));
+        }
       }
     } catch (HttpProblem e) {
       if (e.status() >= 500) {

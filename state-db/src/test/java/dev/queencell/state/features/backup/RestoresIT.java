@@ -43,7 +43,7 @@ class RestoresIT extends ControlPlaneFixture {
     assertEquals(copy.get("broker_tenant_uuid"), gauges().at("/muted_clusters/copy"));
 
     var id = copy.get("id").stringValue();
-    client.report(id, Json.object().put("retained_bytes", 1L << 40));
+    client.report(id, Json.object().put("retained_bytes", 1L << 40).put("full", true));
     assertEquals(1, count("SELECT count(*) FROM queen_proxy.storage_states WHERE over_quota"));
     assertEquals(0, count("SELECT count(*) FROM queen_proxy.outbox"), "nobody is mailed");
 

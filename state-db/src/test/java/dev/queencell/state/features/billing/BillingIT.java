@@ -187,7 +187,7 @@ class BillingIT {
     var cluster = state.tenant("acme");
     state.override(cluster, "{\"max_retained_bytes\":100}");
     for (int bytes : List.of(79, 80, 10, 90, 101, 10, 101, 85)) {
-      var report = Json.object().put("retained_bytes", bytes);
+      var report = Json.object().put("retained_bytes", bytes).put("full", bytes > 100);
       assertEquals(200, state.client().report(cluster, report).status());
     }
     assertEquals(

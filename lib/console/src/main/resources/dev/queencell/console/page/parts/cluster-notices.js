@@ -1,8 +1,9 @@
 // What every screen of a cluster says above itself: a suspension, a block of pushes, quotas that run out, dormancy.
-import { Strip, bytes, dateTime, get, html, link, percent, session, useLoad } from "../kit.js";
+import { Strip, bytes, dateTime, get, html, link, session, useLoad } from "../kit.js";
 import { Closed } from "./closing.js";
 import { termText, termTitle } from "./plan.js";
 import { Contact } from "./service.js";
+import { storageBlockText } from "./storage.js";
 
 /** @typedef {{ completed_bytes: number, backlog_bytes: number, partition_bytes?: number, dead_letter_bytes: number }} Held */
 /** @typedef {Held & { state_bytes: number, timer_bytes: number, trace_bytes: number, queues: (Held & { name: string })[] }} Holdings */
@@ -12,19 +13,11 @@ import { Contact } from "./service.js";
  * @property {string} [status]
  * @property {string | null} [status_reason]
  * @property {string | null} [push_block]
- * @property {{ max_retained_bytes: number | null }} [storage]
+ * @property {{ retained_bytes: number, max_retained_bytes: number }} [storage]
  * @property {Holdings | null} [holdings]
  * @property {{ limit: string, used: number, max: number }[]} [warnings]
  * @property {{ removal_at: string | null } | null} [dormant]
  */
-
-/** A full cluster stays blocked until it is down to this part of its quota. */
-const RELEASE_SHARE = 0.9;
-
-/** @param {number} quota */
-const storageBlock = (quota) =>
-  `The cluster has filled its storage quota. Pushes resume once it stores no more than ${bytes(quota * RELEASE_SHARE)}, ` +
-  `${percent(RELEASE_SHARE)} of the quota of ${bytes(quota)}. Purge a queue, shorten its retention, or ask the operator for a larger plan.`;
 
 /** @type {[Exclude<keyof Holdings, "queues">, string][]} */
 const HOLDERS = [
@@ -51,7 +44,10 @@ function WhatHolds({ of }) {
 
 /** @param {Overview} overview */
 function blockOf({ push_block, storage, status, status_reason }) {
-  if (push_block === "storage") return storageBlock(storage?.max_retained_bytes ?? NaN);
+  if (storage && push_block === "storage") {
+    const figures = storageBlockText(storage.retained_bytes, storage.max_retained_bytes);
+    return `The storage is full. ${figures} Purge a queue, shorten its retention, or ask the operator for a larger plan.`;
+  }
   if (push_block)
     return "The monthly message quota is used up. Ask the operator for a larger quota.";
   if (status !== "push_blocked") return null;

@@ -33,8 +33,23 @@ const DISK_LOW_SHARE = 0.1;
 /** An older table says nothing about the present. */
 const AGE_MS_MAX = 2 * POLL_MS;
 
-/** The proxy's code for a call that it can't pass to the tenant state. */
-const STATE_UNAVAILABLE = "not_configured";
+/** A cell that is throttled in this share of the scheduler's periods is limited by its cap. */
+export const THROTTLED = 0.2;
+
+/** @typedef {Error & { code?: string, reason?: string }} Failure */
+
+/**
+ * What a failed call says about the processes that it passes through.
+ * @param {Failure | undefined} error
+ * @returns {Record<string, { well: boolean, detail?: string }>}
+ */
+function healthFrom(error) {
+  if (error?.code === "not_configured")
+    return { state: { well: false, detail: "unavailable to the proxy" } };
+  if (error?.reason !== "database_unreachable") return {};
+  const statepg = { well: false, detail: "not running, or unreachable" };
+  return { statepg, state: { well: true }, proxy: { well: true } };
+}
 
 async function loadMachine() {
   const machine = await get("/api/cp/processes");
@@ -47,17 +62,15 @@ async function loadMachine() {
  */
 export function useMachine() {
   // A sick process makes the answer slow, which must not delay the next look.
-  /** @type {{ data?: Machine & { read_at_ms: number }, error?: Error & { code?: string } }} */
+  /** @type {{ data?: Machine & { read_at_ms: number }, error?: Failure }} */
   const { data, error } = useLoad(loadMachine, [], POLL_MS, POLL_MS);
   const now = useNow();
   if (!data) return { error };
   const age_ms = now - data.read_at_ms;
   if (!error && age_ms <= AGE_MS_MAX) return { data: { ...data, age_ms } };
-  const processes = data.processes.map(({ name }) =>
-    name === "state" && error?.code === STATE_UNAVAILABLE
-      ? { name, well: false, detail: "unavailable to the proxy", restarts: null }
-      : { name, well: null, detail: null, restarts: null },
-  );
+  const unknown = { well: null, detail: null, restarts: null };
+  const known = healthFrom(error);
+  const processes = data.processes.map(({ name }) => ({ name, ...unknown, ...known[name] }));
   return { data: { ...data, age_ms, outdated: true, processes }, error };
 }
 

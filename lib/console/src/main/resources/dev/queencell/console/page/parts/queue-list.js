@@ -1,15 +1,17 @@
 // The list of the cluster's queues, and the checks of a name against it.
-import { get, useLoad } from "../kit.js";
+import { count, get, useLoad } from "../kit.js";
 
 /**
  * SQS keeps dead letters as the backlog of another queue.
  * @typedef {object} ListedQueue
  * @property {string} name
  * @property {{ pending: number, deadLetter: number }} messages
- * @property {{ deadLetterQueue?: string, maxReceiveCount?: number }} [sqs]
+ * @property {{ deadLetterQueue?: string, maxReceiveCount?: number, hasTakenDeadLetters?: boolean }} [sqs]
  * @property {string[]} sources the SQS queues whose dead-letter queue this is
- * @property {number} deadLetters its own, and its backlog if it has `sources`
+ * @property {boolean} isDeadLetterQueue it has `sources`, or a backlog after it had some
+ * @property {number} deadLetters its own, and its backlog if it is a dead-letter queue
  * @property {number} redriven the backlog of its dead-letter queue
+ * @property {string} [redrivenTo] that queue's name, and whether other queues' letters are in it too
  */
 
 /** @returns {Promise<ListedQueue[]>} */
@@ -21,11 +23,25 @@ export async function loadQueues() {
   for (const queue of queues) {
     const { name, sqs, messages } = queue;
     queue.sources = (sqs && sourcesOf.get(name)?.map((source) => source.name)) ?? [];
-    queue.deadLetters = messages.deadLetter + (queue.sources.length > 0 ? messages.pending : 0);
-    queue.redriven = backlogs.get(sqs?.deadLetterQueue ?? "") ?? 0;
+    queue.isDeadLetterQueue =
+      queue.sources.length > 0 || (Boolean(sqs?.hasTakenDeadLetters) && messages.pending > 0);
+    queue.deadLetters = messages.deadLetter + (queue.isDeadLetterQueue ? messages.pending : 0);
+    const target = sqs?.deadLetterQueue;
+    queue.redriven = backlogs.get(target ?? "") ?? 0;
+    const sharers = sourcesOf.get(target)?.length ?? 0;
+    queue.redrivenTo = target && (sharers > 1 ? `${target} (shared by ${sharers} queues)` : target);
   }
   return queues;
 }
+
+/** @param {ListedQueue} queue */
+export const deadLettersText = ({ deadLetters, redriven, redrivenTo }) =>
+  [deadLetters > 0 && count(deadLetters), redriven > 0 && `${count(redriven)} in ${redrivenTo}`]
+    .filter(Boolean)
+    .join(", ") || count(0);
+
+/** @param {string[]} sources of a dead-letter queue */
+export const sourcesText = (sources) => sources.join(", ") || "a removed redrive policy";
 
 /** @returns {(name: string) => ListedQueue | undefined} finds a queue, once the list is loaded */
 export function useQueues() {

@@ -13,6 +13,7 @@ import {
   useLoad,
 } from "../kit.js";
 import { QueueLink, oldestUnread } from "./cluster.js";
+import { deadLettersText } from "./queue-list.js";
 import { State } from "./standing.js";
 import { HISTORY_POLL_MS, perMinute, startOfMinute } from "./traffic.js";
 
@@ -22,14 +23,10 @@ async function loadRecent() {
   return { byQueue: Map.groupBy(series, (row) => row.queueName), now: timeRange.to };
 }
 
-function deadLetters({ name, sqs, deadLetters: own, redriven }) {
-  const texts = [
-    own > 0 && count(own),
-    redriven > 0 && `${count(redriven)} in ${sqs.deadLetterQueue}`,
-  ];
-  const text = texts.filter(Boolean).join(", ");
-  return text ? html`<a href=${link("dead-letters", { queue: name })}>${text}</a>` : count(0);
-}
+const deadLetters = (queue) =>
+  queue.deadLetters + queue.redriven > 0
+    ? html`<a href=${link("dead-letters", { queue: queue.name })}>${deadLettersText(queue)}</a>`
+    : count(0);
 
 export function QueueTable({ queues, empty }) {
   const { data, error } = useLoad(loadRecent, [], HISTORY_POLL_MS);

@@ -44,8 +44,8 @@ export function SqsFacts({ queue: { name, sqs, sources } }) {
 }
 
 /** @param {{ queue: Queue }} of */
-export function NeverReceived({ queue: { name, sources, deadLetters } }) {
-  if (sources.length > 0) {
+export function NeverReceived({ queue: { name, isDeadLetterQueue, deadLetters } }) {
+  if (isDeadLetterQueue) {
     return html`
       <${Empty} title="This dead-letter queue holds ${some(deadLetters, "message")}">
         It needs no consumer. See and redrive its messages under <a href=${link("queue", { queue: name, tab: "dead-letters" })}>Dead letters</a>.

@@ -14,6 +14,7 @@ import {
 } from "../kit.js";
 import { QUEUE_MODE, isWorkQueue, keepsOrder } from "./delivery.js";
 import { Interventions, callerText } from "./interventions.js";
+import { sourcesText } from "./queue-list.js";
 import { standingOfTarget } from "./target-standing.js";
 
 export const groupName = (name) => (name === QUEUE_MODE ? "(default group)" : name);
@@ -118,7 +119,7 @@ const waitingBehind = (group, oldest) => ({
     : "Add workers: any number of them can share a partition.",
 });
 
-function caughtUp(group, { messages, sqs, redriven }) {
+function caughtUp(group, { messages, redriven, redrivenTo }) {
   const skipped = group.state === "Dead" && group.subscriptionMode === "new" && messages.total > 0;
   if (skipped && group.name !== QUEUE_MODE) {
     return {
@@ -133,7 +134,7 @@ function caughtUp(group, { messages, sqs, redriven }) {
     why: "This group has no backlog.",
     advice:
       redriven > 0
-        ? `Its dead-letter queue ${sqs.deadLetterQueue} holds ${some(redriven, "message")}.`
+        ? `Its dead-letter queue ${redrivenTo} holds ${some(redriven, "message")}.`
         : messages.deadLetter > 0 && `The queue has ${some(messages.deadLetter, "dead letter")}.`,
   };
 }
@@ -181,7 +182,7 @@ const BY_REASON = {
 const holdingDeadLetters = ({ totalLag }, { sources }) => ({
   tone: "warn",
   word: "Dead letters",
-  why: `This dead-letter queue of ${sources.join(", ")} holds ${some(totalLag, "message")}.`,
+  why: `This dead-letter queue of ${sourcesText(sources)} holds ${some(totalLag, "message")}.`,
   advice: "Fix the cause, and redrive them under Dead letters.",
 });
 
@@ -212,7 +213,7 @@ export function standingOf(row, queue) {
 export const isOfTarget = (group, queue) => Boolean(queue.target) && group.name === QUEUE_MODE;
 
 function standingOfWorkers(group, queue) {
-  if (queue.sources.length > 0 && group.name === QUEUE_MODE && group.reason === "no_consumer")
+  if (queue.isDeadLetterQueue && group.name === QUEUE_MODE && group.reason === "no_consumer")
     return holdingDeadLetters(group, queue);
   if (!group.alarm && group.longestJob?.seconds >= LONG_JOB_SECONDS) return longJob(group);
   const byReason = BY_REASON[group.reason] ?? consuming;

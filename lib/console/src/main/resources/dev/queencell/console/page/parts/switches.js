@@ -59,18 +59,18 @@ const SWITCHES = [
   },
 ];
 
-/** The switches with their states, and the spool. */
+/** The switches with their states. `paused` is null where only that state can't be read. */
 export async function loadSwitches(base) {
   const states = {};
   const read = async (path) => (states[path] = await get(`${base}/system/${path}`));
   const [first, ...others] = new Set(SWITCHES.map(({ path }) => path));
   // Calls that wait for a starting broker would take up all the browser's connections.
   await read(first);
-  await Promise.all(others.map(read));
-  return {
-    rows: SWITCHES.map((row) => ({ ...row, paused: row.isPaused(states[row.path]) })),
-    spool: states.maintenance?.bufferStats,
-  };
+  await Promise.allSettled(others.map(read));
+  return SWITCHES.map((row) => ({
+    ...row,
+    paused: row.path in states ? row.isPaused(states[row.path]) : null,
+  }));
 }
 
 const verb = (row) => (row.paused ? "Resume" : "Pause");
@@ -106,7 +106,7 @@ export function Switches({ base, rows, outdated }) {
     {
       title: "State",
       cell: ({ paused }) =>
-        outdated
+        outdated || paused === null
           ? html`<${Badge}>unknown<//>`
           : html`<${Badge} tone=${paused ? "bad" : "good"}>${paused ? "paused" : "running"}<//>`,
     },

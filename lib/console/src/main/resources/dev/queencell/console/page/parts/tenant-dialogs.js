@@ -25,7 +25,17 @@ import {
 import { EmailField } from "./email-field.js";
 import { showKey } from "./keys.js";
 import { LinkToCopy } from "./links.js";
-import { FEATURES, limitField, limitOf, planText, termText, termTitle } from "./plan.js";
+import {
+  FEATURES,
+  isOffInShadowMode,
+  limitField,
+  limitOf,
+  planText,
+  termText,
+  termTitle,
+} from "./plan.js";
+import { isShadowMode } from "./shadow-mode.js";
+import { StorageFull, shortageOf } from "./storage.js";
 
 /** Tone, name and effect. */
 const STATUSES = {
@@ -147,8 +157,15 @@ export function Override({ cluster, plan, name, proposed }) {
     // The call replaces all overrides, and somebody else may have changed another one.
     const { overrides } = await get(`/api/cp/clusters/${cluster.slug}`);
     overrides[name] = value in WORDS ? WORDS[value] : limitOf(value);
-    const { limits } = await put(`/api/cp/clusters/${cluster.id}/overrides`, overrides);
-    return name in limits ? `${title} in force: ${termText(name, limits[name])}.` : null;
+    const isIdle = isOffInShadowMode(name) && (await isShadowMode());
+    const saved = await put(`/api/cp/clusters/${cluster.id}/overrides`, overrides);
+    if (!(name in saved.limits)) return null;
+    const limit = termText(name, saved.limits[name]);
+    if (isIdle) return `${title} saved: ${limit}. It is not enforced in shadow mode.`;
+    const shortage = name === "max_retained_bytes" && shortageOf(saved);
+    return shortage
+      ? `Saved, but pushes are still refused. ${shortage}`
+      : `${title} in force: ${limit}.`;
   }
   const now = proposed ?? cluster.overrides[name];
   const value = Object.keys(WORDS).find((word) => WORDS[word] === now) ?? now;
@@ -160,6 +177,7 @@ export function Override({ cluster, plan, name, proposed }) {
       };
   return html`
     <${Dialog} title="Override for ${cluster.slug}" action="Save" edits=${proposed == null} onSubmit=${save}>
+      ${name === "max_retained_bytes" && html`<${StorageFull} of=${cluster} />`}
       <${Field} value=${value} ...${field} />
     <//>`;
 }

@@ -127,7 +127,7 @@ export function Traffic({ queue, queues, groups }) {
       <${Tile} label="Age at delivery" value=${durationMs(knownAges.length > 0 ? Math.max(...knownAges) : null)} note="maximum in ${range}">
         ${chart("Age at delivery", [ages], durationMs)}
       <//>
-      <${Tile} label="Dead letters" value=${count(dead)} note=${redriven > 0 ? `stored in ${queues[0].sqs.deadLetterQueue}` : "stored"}
+      <${Tile} label="Dead letters" value=${count(dead)} note=${redriven > 0 ? `stored in ${queues[0].redrivenTo}` : "stored"}
         tone=${dead > 0 ? "bad" : ""} href=${link("dead-letters", { queue })}>
         ${chart("New dead letters", [line("new", "deadLetters", 0)])}
       <//>

@@ -32,7 +32,7 @@ import {
   useRef,
 } from "../kit.js";
 import { LastBackup, Recovery } from "../parts/backups.js";
-import { ProcessTable, useMachine } from "../parts/processes.js";
+import { ProcessTable, THROTTLED, useMachine } from "../parts/processes.js";
 import { Pauses, Switches, loadSwitches } from "../parts/switches.js";
 import { TargetsOff } from "../parts/targets-off.js";
 
@@ -41,7 +41,6 @@ const SLOW_POLL_MS = 15_000;
 
 /** From here on a measured point counts as limited by the cap. */
 const CPU_FULL = 0.9;
-const THROTTLED = 0.2;
 
 /** A sample waits for the broker, so a late one shows a broker that hangs. */
 const LATE_MS = 3_000;
@@ -147,33 +146,40 @@ function useHistory() {
   });
 }
 
-const storage = ({ database, tables }, spool) => ({
+const databaseFacts = ({ database, tables }) => ({
   Database: `${bytes(database.sizeBytes)} in PostgreSQL ${database.version}`,
   Rows: `${count(sum(tables, (table) => table.rowsLive))} live, ${count(sum(tables, (table) => table.rowsDead))} dead`,
   Connections: `${database.sessions} of ${database.sessionsMax}`,
-  "Disk spool":
-    spool && `${some(spool.pendingCount, "message")} waiting, ${count(spool.failedCount)} failed`,
 });
 
-function Broker({ base, facts, children }) {
-  const switches = useLoad(() => loadSwitches(base), [base], SLOW_POLL_MS);
+function Database({ base }) {
   const postgres = useLoad(() => get(`${base}/analytics/postgres-stats`), [base], MINUTE_MS);
-  const { rows = [], spool } = switches.data ?? {};
+  return html`<${Loaded} from=${postgres}>${(stats) => html`<div class="card"><${Facts} of=${databaseFacts(stats)} /></div>`}<//>`;
+}
+
+/** The spool has a call of its own, since the broker answers that one without its database. */
+function Broker({ base, facts, hasNoOwner, children }) {
+  const switches = useLoad(() => loadSwitches(base), [base], SLOW_POLL_MS);
+  const buffers = usePoll(() => get(`${base}/status/buffers`), [base]);
+  const rows = switches.data ?? [];
+  const spool = buffers.error ? undefined : buffers.data;
+  const isDatabaseDown = spool?.dbHealthy === false;
+  const spooled =
+    spool && `${some(spool.pending, "message")} waiting, ${count(spool.failed)} failed`;
+  const outage = isDatabaseDown
+    ? html`<${Strip} tone="bad" title="PostgreSQL is down">The broker is running, and its disk spool holds ${some(spool.pending, "message")}.<//>`
+    : hasNoOwner &&
+      html`<${Strip} tone="bad" title="The cell has no active broker"><code>vm-cell.sh status</code> shows why.<//>`;
   return html`
+    ${outage}
     <${Pauses} base=${base} rows=${rows} />
-    ${
-      spool?.dbHealthy === false &&
-      html`
-      <${Strip} tone="bad" title="PostgreSQL is unavailable">The disk spool holds ${some(spool.pendingCount, "message")}.<//>`
-    }
     ${children}
     <${Section} title="Pause for all tenants">
       <${Loaded} from=${switches}>${() => html`<${Switches} base=${base} rows=${rows} outdated=${Boolean(switches.error)} />`}<//>
     <//>
     <${Section} title="Broker and database">
-      <${Loaded} from=${postgres}>${(stats) => html`
-        <div class="card"><${Facts} of=${{ ...facts, ...storage(stats, spool) }} /></div>`}
-      <//>
+      <div class="card"><${Facts} of=${{ ...facts, "Disk spool": spooled }} /></div>
+      ${!isDatabaseDown && html`<${Database} base=${base} />`}
     <//>`;
 }
 
@@ -200,11 +206,10 @@ function AtProxy({ cells, query }) {
     };
     return html`
       ${cells.length > 1 && html`<${Tabs} label="Cells" tabs=${tabs} />`}
-      ${owner === null && html`<${Strip} tone="bad" title="The cell has no active broker"><code>vm-cell.sh status</code> shows why.<//>`}
       <${TargetsOff} />
       <${LastBackup} ...${cell} />
       ${isSampled && html`<${Recovery} />`}
-      <${Broker} base=${route`/api/cp/cells/${cell.slug}/broker`} facts=${facts}>
+      <${Broker} base=${route`/api/cp/cells/${cell.slug}/broker`} facts=${facts} hasNoOwner=${owner === null}>
         ${isSampled && html`<${Processes} />`}
         ${isSampled ? html`<${LastHour} samples=${samples} ...${clock} />` : html`<${Strip}>For this cell's metrics, open the console on its own machine.<//>`}
       <//>`;

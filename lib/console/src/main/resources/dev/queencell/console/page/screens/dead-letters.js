@@ -28,7 +28,7 @@ import {
   useLoad,
   usePoll,
 } from "../kit.js";
-import { loadQueues } from "../parts/queue-list.js";
+import { deadLettersText, loadQueues } from "../parts/queue-list.js";
 import { DeadLetter } from "../parts/dead-letter.js";
 import { Export } from "../parts/export.js";
 import { preview, useIsSqs } from "../parts/payload.js";
@@ -163,7 +163,7 @@ export function DeadLettersOf({ queues, query }) {
   const named = (name) => queues.find((queue) => queue.name === name);
   const queue = named(query.queue);
   const holders = [queue, named(queue?.sqs?.deadLetterQueue)].filter(
-    (holder) => holder?.sources.length > 0,
+    (holder) => holder?.isDeadLetterQueue,
   );
   return html`
     ${holders.map((holder) => html`<${SqsDeadLetters} key=${holder.name} queue=${holder} query=${query} />`)}
@@ -182,7 +182,7 @@ export default function DeadLetters({ query }) {
     queues.length > 0 &&
     html`
     <${Field} label="Queue" value=${query.queue}
-      options=${queues.map(({ name, deadLetters, redriven }) => [name, `${name} (${count(deadLetters + redriven)})`])}
+      options=${queues.map((queue) => [queue.name, `${queue.name} (${deadLettersText(queue)})`])}
       onChange=${(event) => go(link("dead-letters", { queue: event.target.value }))} />`;
   const show = () =>
     query.queue

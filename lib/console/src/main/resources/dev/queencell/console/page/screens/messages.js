@@ -77,13 +77,13 @@ const failure = ({ consumerGroup, error }) => html`
 export function MessageView({ partitionId, transactionId, offset }) {
   const place = route`${partitionId}/-`;
   const loaded = useLoad(() =>
-    Promise.all([
-      getExact(`/api/v1/messages/${place}`, { id: transactionId, offset }),
-      getExact(`/api/v1/traces/${place}`, { id: transactionId }),
-    ]),
+    getExact(`/api/v1/messages/${place}`, { id: transactionId, offset }),
   );
-  const redriven = useRedriven(loaded.data?.slice(0, 1) ?? []);
-  function show([message, { traces }]) {
+  const traced = useLoad(() => getExact(`/api/v1/traces/${place}`, { id: transactionId }));
+  const redriven = useRedriven(loaded.data ? [loaded.data] : []);
+  const steps = ({ traces }) =>
+    traces.length > 0 && html`<${Section} title="Traces"><${Steps} traces=${traces} /><//>`;
+  function show(message) {
     const { queue, partition, headers, data, deadLetters, consumerGroups } = message;
     const copy = { queue, partition, headers, payload: data };
     const actions = html`
@@ -110,7 +110,7 @@ export function MessageView({ partitionId, transactionId, offset }) {
         <${Table} columns=${GROUP_COLUMNS} rows=${consumerGroups} id=${(group) => group.name}
           empty=${html`<p class="quiet">No group reads this partition.</p>`} />
       <//>
-      ${traces.length > 0 && html`<${Section} title="Traces"><${Steps} traces=${traces} /><//>`}`;
+      <${Loaded} from=${traced}>${steps}<//>`;
   }
   return html`<${Loaded} from=${loaded}>${show}<//>`;
 }

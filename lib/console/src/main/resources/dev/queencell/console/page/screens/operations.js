@@ -11,6 +11,7 @@ import {
   get,
   html,
   link,
+  percent,
   route,
   serverNow,
   some,
@@ -18,13 +19,14 @@ import {
 } from "../kit.js";
 import { LastBackup, Recovery, needsBackup } from "../parts/backups.js";
 import { FailingMail } from "../parts/failing-mail.js";
-import { diskText, isDiskLow, useMachine } from "../parts/processes.js";
+import { THROTTLED, diskText, isDiskLow, useMachine } from "../parts/processes.js";
+import { SHADOW_MODE, useShadowMode } from "../parts/shadow-mode.js";
 import { Pauses, loadSwitches } from "../parts/switches.js";
 import { TargetsOff } from "../parts/targets-off.js";
 import { SilentCells, TenantTable } from "../parts/tenant-table.js";
 
 /** @typedef {import("../parts/tenant-table.js").Page} Page */
-/** @typedef {{ cpus: number | null, cap_cpus: number | null, pushed_per_sec: number | null }} Sample */
+/** @typedef {{ cpus: number | null, cap_cpus: number | null, throttled_share: number | null, pushed_per_sec: number | null }} Sample */
 
 const TROUBLED_ROWS = 10;
 const HEAVIEST_ROWS = 5;
@@ -44,9 +46,12 @@ function CellLine() {
     const unwell = machine.processes.filter(({ well }) => well === false).map(({ name }) => name);
     const well = machine.processes.filter((process) => process.well).length;
     const restarts = machine.processes.reduce((all, process) => all + (process.restarts ?? 0), 0);
+    const throttled = sample?.throttled_share ?? 0;
+    const isThrottled = throttled >= THROTTLED;
     const facts = [
       sample?.cpus != null &&
         `CPU ${sample.cpus.toFixed(2)}${sample.cap_cpus ? ` of ${sample.cap_cpus}` : ""}`,
+      isThrottled && `throttled in ${percent(throttled)} of scheduler periods`,
       sample?.pushed_per_sec != null &&
         `${count(sample.pushed_per_sec)} messages pushed per second`,
       restarts > 0 && some(restarts, "restart"),
@@ -57,7 +62,10 @@ function CellLine() {
         ? ["bad", `Unhealthy: ${unwell.join(", ")}`]
         : machine.outdated
           ? ["warn", "The health of the processes is unknown"]
-          : [isDiskLow(machine) ? "warn" : "good", `${well} processes are healthy`];
+          : [
+              isDiskLow(machine) || isThrottled ? "warn" : "good",
+              `${well} processes are healthy${isThrottled ? ", but the cell is at its CPU cap" : ""}`,
+            ];
     return html`
       <${Strip} tone=${tone} title=${title} role=${null} actions=${html`<a class="button" href=${link("cell")}>Cell details</a>`}>
         ${machine.outdated ? `The last report is ${duration(Math.round(machine.age_ms / 1000))} old.` : facts.filter(Boolean).join(" · ")}
@@ -72,9 +80,9 @@ function CellLine() {
  */
 function CellPauses({ slug, named }) {
   const base = route`/api/cp/cells/${slug}/broker`;
-  /** @type {{ data?: { rows: unknown[] } }} */
+  /** @type {{ data?: unknown[] }} */
   const { data } = useLoad(() => loadSwitches(base), [base], POLL_MS);
-  return html`<${Pauses} base=${base} rows=${data?.rows ?? []} of=${named && slug} />`;
+  return html`<${Pauses} base=${base} rows=${data ?? []} of=${named && slug} />`;
 }
 
 function CellWarnings() {
@@ -122,6 +130,7 @@ export default function Operations() {
   return html`
     <${Screen} title="Operations" about="Whole cell, all tenants.">
       <${CellLine} />
+      ${useShadowMode() && SHADOW_MODE}
       <${CellWarnings} />
       <${Recovery} />
       <${FailingMail} />

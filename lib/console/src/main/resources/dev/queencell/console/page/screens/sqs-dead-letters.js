@@ -17,6 +17,7 @@ import {
 } from "../kit.js";
 import { QueueLink } from "../parts/cluster.js";
 import { preview } from "../parts/payload.js";
+import { sourcesText } from "../parts/queue-list.js";
 import { LastRedrive, Redrive } from "../parts/redrive.js";
 import { Message } from "./messages.js";
 
@@ -60,6 +61,7 @@ export function SqsDeadLetters({ queue, query }) {
     after: query.after,
     limit: PAGE,
   };
+  const canRedrive = sources.length > 0;
   const isEmpty = messages.pending === 0;
   const page = useLoad(() => getExact("/api/v1/messages", wanted), [wanted, isEmpty]);
   const redrive = html`<${Opens} class="primary" dialog=${Redrive} of=${{ queue }}>Redrive ${count(messages.pending)}<//>`;
@@ -74,8 +76,8 @@ export function SqsDeadLetters({ queue, query }) {
   return html`
     <${LastRedrive} key=${name} queue=${name} />
     <${Section} title="${some(messages.pending, "dead letter")} in ${name}"
-      about="The SQS dead-letter queue of ${sources.join(", ")}, newest first."
-      actions=${html`<${Refresh} />${session.may("admin") && !isEmpty && redrive}`}>
+      about="The SQS dead-letter queue of ${sourcesText(sources)}, newest first.${canRedrive ? "" : " To redrive them, name it in a redrive policy again."}"
+      actions=${html`<${Refresh} />${session.may("admin") && canRedrive && !isEmpty && redrive}`}>
       <${Loaded} from=${page}>${show}<//>
     <//>`;
 }

@@ -51,6 +51,8 @@ import {
   SetPlan,
   SetStatus,
 } from "../parts/tenant-dialogs.js";
+import { SHADOW_MODE, useShadowMode } from "../parts/shadow-mode.js";
+import { StorageFull } from "../parts/storage.js";
 import { state } from "../parts/tenant-table.js";
 import { TenantTargets } from "../parts/tenant-targets.js";
 
@@ -61,7 +63,7 @@ const REREAD_MS = 15_000;
 
 function Limits({ cluster, plans }) {
   const plan = plans.find(({ code }) => code === cluster.plan_code);
-  const isShadow = usePoll(() => get("/healthz")).data?.enforce === false;
+  const isShadow = useShadowMode();
   function inForce(name) {
     const value =
       name in cluster.limits
@@ -91,7 +93,7 @@ function Limits({ cluster, plans }) {
   ];
   return html`
     <${Section} title="Limits of ${cluster.slug}">
-      ${isShadow && html`<${Strip} tone="warn" title="Limits are in shadow mode">Requests over a rate or a count are allowed.<//>`}
+      ${isShadow && SHADOW_MODE}
       <${Table} label="Limits" columns=${columns} rows=${TERMS} id=${String} />
     <//>`;
 }
@@ -226,6 +228,7 @@ export default function Tenant({ query }) {
       <${Screen} title=${name} about=${about} actions=${actions}>
         <${Dormant} of=${tenant.dormant} />
         <${Closed} of=${tenant.closing} reopenPath="${path}/reopen" />
+        ${clusters.map((each) => html`<${StorageFull} key=${each.id} of=${each} />`)}
         ${status === "deleting" && html`<${Deletion} path=${path} slug=${slug} />`}
         ${cells.length > 1 && cluster && ![status, cluster.status].includes("deleting") && html`<${MoveState} cluster=${cluster} />`}
         <${Clusters} clusters=${clusters} plans=${plans} cells=${cells} chosen=${cluster} />

@@ -103,12 +103,9 @@ function Plans({ plans }) {
 
 export default function Tenants({ query }) {
   const load = useLoad(async () =>
-    Object.assign(
-      ...(await Promise.all(
-        ["plans", "cells", "outbox?current=true"].map((name) => get(`/api/cp/${name}`)),
-      )),
-    ),
+    Object.assign(...(await Promise.all([get("/api/cp/plans"), get("/api/cp/cells")]))),
   );
+  const outbox = useLoad(() => get("/api/cp/outbox", { current: true }));
   const tabs = [
     [undefined, "All tenants"],
     ["plans", "Plans"],
@@ -119,8 +116,8 @@ export default function Tenants({ query }) {
     <${Opens} class="primary" dialog=${Create} of=${load.data} disabled=${!load.data}>New tenant<//>`;
   return html`
     <${Screen} title="Tenants" actions=${actions}>
-      <${Loaded} from=${load}>${({ plans, messages }) => html`
-        <${OperatorNotices} of=${messages} />
+      <${Loaded} from=${outbox}>${({ messages }) => html`<${OperatorNotices} of=${messages} />`}<//>
+      <${Loaded} from=${load}>${({ plans }) => html`
         <${Tabs} label="Tabs of the tenant list" tabs=${tabs} />
         ${!query.tab && html`<${TenantList} query=${query} />`}
         ${query.tab === "plans" && html`<${Plans} plans=${plans} />`}
