@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import java.time.Duration;
 import java.time.Instant;
@@ -37,8 +38,28 @@ class ConsoleFormsIT extends ConsoleFixture {
     page.reload();
     assertEquals("{\"retryDelayMax\":null}", saveOption("Maximum retry delay, ms", ""));
     assertThat(field("Maximum retry delay, ms")).hasValue("60000");
-    assertEquals("{\"retryDelay\":5000}", saveOption("Retry delay, ms", "5000"));
-    sees("“Maximum retry delay, ms” is now 0");
+    saveOption("Retry delay, ms", "5000");
+    page.reload();
+    assertThat(field("Maximum retry delay, ms")).hasValue("60000");
+    aShorterLifeIsAskedAboutFirst();
+  }
+
+  private void aShorterLifeIsAskedAboutFirst() {
+    List.of(1, 2, 3).forEach(n -> cluster.push("orders", "p", n));
+    expectRefusal(409);
+    field("Maximum message age, seconds").fill("1");
+    var oldEnough = Instant.now().plusSeconds(2);
+    Await.until("the messages are older than that", () -> Instant.now().isAfter(oldEnough));
+    press("Save changes");
+    assertThat(error()).containsText("would discard 3 waiting messages");
+    assertEquals(0, maxAgeSeconds());
+    press("Save and discard them");
+    sees("Saved “Maximum message age, seconds”");
+    assertEquals(1, maxAgeSeconds());
+  }
+
+  private int maxAgeSeconds() {
+    return cluster.get("/api/v1/resources/queues/orders").at("/options/maxWaitTimeSeconds").asInt();
   }
 
   private String saveOption(String label, String text) {
@@ -132,7 +153,7 @@ class ConsoleFormsIT extends ConsoleFixture {
     field("Send to these queues").fill("orders");
     field("Receive from these queues").fill("a*b");
     press("Create API key");
-    assertThat(error()).containsText("“Receive from these queues”: “a*b” takes");
+    refuses("Receive from these queues", "“a*b”: grants[1].queue takes");
     field("Access").selectOption("Grants in JSON");
     field("Grants").fill("[{\"queue\": \"\", \"ops\": [\"consume\"]}]");
     press("Create API key");

@@ -2,6 +2,7 @@ package dev.queencell.endtoend;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.Json;
@@ -24,6 +25,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     assertThat(field("Batching window, seconds")).isDisabled();
     field("Maximum in flight per partition").fill("2");
     field("Retry delay, ms").fill("3600000");
+    field("Maximum retry delay, ms").fill("1 h");
     press("Save changes");
     sees("Saved “Maximum in flight per partition”, “Retry delay, ms”");
     List.of(0, 1, 2, 3, 4, 5).forEach(job -> cluster.push("jobs", "acme", job));
@@ -116,6 +118,29 @@ class ConsoleQueuesIT extends ConsoleFixture {
     press("Reset offsets");
     assertThat(error()).containsText("has been deleted");
     assertEquals(0, cluster.get("/api/v1/consumer-groups").size());
+  }
+
+  @Test
+  void eachFailedJobOfAPartitionKeepsItsOwnError() {
+    cluster.configure("jobs", Map.of("delivery", "shared", "retryDelay", 3_600_000, "ttl", 86_400));
+    List.of(0, 1, 2).forEach(job -> cluster.push("jobs", "acme", job));
+    for (var job : cluster.pop("jobs", "workers")) {
+      var alone = Json.mapper().createArrayNode().add(job);
+      cluster.ack("workers", alone, "failed", "error of job " + job.get("data"));
+    }
+
+    for (int job = 0; job < 3; job++) {
+      open(ADMIN, "group?queue=jobs&group=workers");
+      var own = "error of job " + job;
+      assertThat(front().getByLabel("Last error")).hasText(new String[] {own, own});
+      pressIn("acme", "Dead-letter message");
+      confirm("Dead-letter");
+      assertTrue(cluster.get("/api/v1/dlq?queue=jobs").toString().contains("by hand: " + own));
+    }
+
+    press("Reset offsets");
+    field("Reset offset to").selectOption("start");
+    sees("Expired messages are skipped");
   }
 
   @Test

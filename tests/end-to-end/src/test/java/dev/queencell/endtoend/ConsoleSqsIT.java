@@ -43,6 +43,10 @@ class ConsoleSqsIT extends ConsoleFixture {
     sees("workers: Retrying");
     assertThat(page.locator(".strip.warn, .strip.bad")).hasCount(0);
     look("sqs-queue");
+    follow("Settings");
+    assertThat(field("Retention period, seconds")).isVisible();
+    assertThat(field("Retry limit")).hasCount(0);
+    follow("Status");
     follow("failed");
     sees("Dead-letter queue of");
 

@@ -272,7 +272,7 @@ public final class CursorView {
         .put("offset", head.offset())
         .put("workerId", held.leaseId())
         .put("holder", held.holder() == null ? null : held.holder().shown())
-        .put("lastError", lastError());
+        .put("lastError", error(held.failure() == null ? failure : held.failure()));
   }
 
   /** A work queue's message that a consumer has leased, and the seconds since its pop. */
@@ -299,12 +299,16 @@ public final class CursorView {
 
   /** Null when no error is known. */
   Document lastError() {
-    return failure == null
+    return error(failure);
+  }
+
+  private Document error(GroupState.Failure reported) {
+    return reported == null
         ? null
-        : Document.of("message", failure.text())
+        : Document.of("message", reported.text())
             .put("partition", state.partition())
-            .put("offset", failure.offset())
-            .put("at", Times.instant(failure.atMicros()));
+            .put("offset", reported.offset())
+            .put("at", Times.instant(reported.atMicros()));
   }
 
   Document detail() {

@@ -33,7 +33,8 @@ public record ConfigureRoute(Engine engine) {
       List.of("retentionSinkHold", "retentionSinkHoldMaxSeconds");
 
   /** Top-level keys that are not options, for a body that has its options at the top level. */
-  private static final List<String> NO_OPTIONS = List.of("queue", "options", "mode", "replace");
+  private static final List<String> NO_OPTIONS =
+      List.of("queue", "options", "mode", "replace", "keepMessages");
 
   /** The options that Queen MQ's clients send for a {@code create()} that names none. */
   private static final JsonNode UNASKED =
@@ -54,6 +55,7 @@ public record ConfigureRoute(Engine engine) {
     var queue = Names.checked(ApiRequest.requiredText(body, "queue"), "bad body: queue");
     access.grants().requireQueue(queue);
     boolean replace = replaces(body.get("mode"));
+    boolean keepsMessages = keepsMessages(body.path("keepMessages"));
     var options = options(body);
     MissingFeatures.refuse(body);
     MissingFeatures.refuse(options);
@@ -84,6 +86,10 @@ public record ConfigureRoute(Engine engine) {
         };
       }
       var expiring = engine.expiringUnder(tenant, queue, options, replace);
+      if (keepsMessages && !expiring.equals(ExpiringMessages.NONE)) {
+        throw new HttpProblem(
+            409, "the new options would discard " + inWords(expiring), "would_discard");
+      }
       var view = engine.configure(tenant, settings, request.exchange.caps());
       var response = withWarning(new QueueDocuments(view).configured(), expiring);
       return IgnoredFields.addOptions(response, ignored.stream());
@@ -118,15 +124,22 @@ public record ConfigureRoute(Engine engine) {
     if (expiring.equals(ExpiringMessages.NONE)) {
       return response;
     }
-    var messages =
-        expiring.count() + (expiring.count() == 1 ? " waiting message" : " waiting messages");
     return response
         .put("expiringMessages", expiring.count())
-        .put(
-            "warning",
-            "the new options will discard "
-                + messages
-                + (expiring.exact() ? "" : " or more; the queue is too large to count them all"));
+        .put("warning", "the new options will discard " + inWords(expiring));
+  }
+
+  private static String inWords(ExpiringMessages expiring) {
+    return expiring.count()
+        + (expiring.count() == 1 ? " waiting message" : " waiting messages")
+        + (expiring.exact() ? "" : " or more; the queue is too large to count them all");
+  }
+
+  private static boolean keepsMessages(JsonNode sent) {
+    if (!sent.isBoolean() && !sent.isMissingNode() && !sent.isNull()) {
+      throw BodyScan.bad("keepMessages must be true or false");
+    }
+    return sent.booleanValue(false);
   }
 
   /**

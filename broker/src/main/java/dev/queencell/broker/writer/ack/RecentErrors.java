@@ -5,15 +5,20 @@ import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.QueueMinutes;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.SequencedMap;
 import java.util.UUID;
 import java.util.function.LongPredicate;
 
 /**
  * Caches, in memory only, the error text of the latest failed acknowledgement for each consumer
- * group and partition, so that users can see why a message is redelivered. Each of the tenants that
+ * group and message, so that users can see why a message is redelivered. Each of the tenants that
  * failed last has its own small capacity, so one tenant's many failures don't displace the others'.
+ * Within a tenant, the cursor with the most errors gives way.
  */
 public final class RecentErrors {
   static final int ERRORS_PER_TENANT_MAX = 64;
@@ -30,7 +35,10 @@ public final class RecentErrors {
     }
   }
 
-  private final SequencedMap<UUID, SequencedMap<CursorId, Failure>> byTenant =
+  /**
+   * The tenants, their cursors and each cursor's failures are in the order of their last failure.
+   */
+  private final SequencedMap<UUID, SequencedMap<CursorId, List<Failure>>> byTenant =
       new LinkedHashMap<>();
 
   private final OpenCommit commit;
@@ -49,21 +57,41 @@ public final class RecentErrors {
     }
     var tenant = cursor.tenant();
     var own = byTenant.computeIfAbsent(tenant, _ -> new LinkedHashMap<>());
-    own.putLast(CursorId.of(cursor), new Failure(offset, cut(text), commit.nowMicros()));
+    var id = CursorId.of(cursor);
+    var failures = own.computeIfAbsent(id, _ -> new ArrayList<>(1));
+    if (cursor.group.conflates()) { // It gets only the newest message, so earlier errors are void.
+      failures.clear();
+    }
+    failures.removeIf(failure -> failure.offset == offset || !cursor.isPending(failure.offset));
+    failures.add(new Failure(offset, cut(text), commit.nowMicros()));
+    own.putLast(id, failures);
     byTenant.putLast(tenant, own);
-    if (own.size() > ERRORS_PER_TENANT_MAX) {
-      own.pollFirstEntry();
+    if (own.values().stream().mapToInt(List::size).sum() > ERRORS_PER_TENANT_MAX) {
+      Collections.max(own.values(), Comparator.comparingInt(List::size)).removeFirst();
+      own.values().removeIf(List::isEmpty);
     }
     if (byTenant.size() > TENANTS_MAX) {
       byTenant.pollFirstEntry();
     }
   }
 
-  /** The last failure of a message that the cursor has yet to complete; null when none is known. */
-  public Failure of(GroupCursor cursor) {
+  /**
+   * The last failure of a message, or else of any other that the cursor has yet to complete; null
+   * when none is known.
+   */
+  public Failure of(GroupCursor cursor, long offset) {
     var own = byTenant.get(cursor.tenant());
-    var failure = own == null ? null : own.get(CursorId.of(cursor));
-    return failure != null && cursor.isPending(failure.offset) ? failure : null;
+    var failures = own == null ? null : own.get(CursorId.of(cursor));
+    if (failures == null) {
+      return null;
+    }
+    Failure found = null;
+    for (var failure : failures) {
+      if ((found == null || found.offset != offset) && cursor.isPending(failure.offset)) {
+        found = failure;
+      }
+    }
+    return found;
   }
 
   public void forget(GroupCursor cursor) {

@@ -79,7 +79,7 @@ public record GroupAdmin(
   }
 
   private void giveUp(GroupCursor cursor, Segment segment, long offset, String cause) {
-    var lastReported = errors.of(cursor);
+    var lastReported = errors.of(cursor, offset);
     var error =
         lastReported != null && lastReported.offset() == offset
             ? cause + ": " + lastReported.text()

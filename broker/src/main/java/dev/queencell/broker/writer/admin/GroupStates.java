@@ -215,7 +215,7 @@ public record GroupStates(
   private GroupState.Delivery delivery(GroupCursor cursor, CursorStatus.Head head) {
     var now = clock.instant();
     boolean tried = head.attempts() > 0 || head.failures() > 0;
-    var failure = tried ? errors.of(cursor) : null;
+    var failure = tried ? errors.of(cursor, head.offset()) : null;
     return new GroupState.Delivery(
         head.hold().leaseId(),
         head.hold().leasedAtMicros() == 0 ? null : instantOf(head.hold().leasedAtMicros()),

@@ -127,7 +127,7 @@ export function Form({ action, danger, onSubmit, onInput, buttons, children }) {
     }
     const sent = controlsOf(form).map((each) => [each, fields.get(each).read()]);
     function ask(question, answer) {
-      if (question !== answered) throw Object.assign(new Error(question), { answer });
+      if (answer !== answered) throw Object.assign(new Error(question), { answer });
     }
     setState({ busy: true });
     try {
@@ -148,7 +148,7 @@ export function Form({ action, danger, onSubmit, onInput, buttons, children }) {
   }
   const answer =
     fault?.answer &&
-    html`<button type="button" onClick=${(event) => run(event.target.form, fault.message)}>${fault.answer}</button>`;
+    html`<button type="button" onClick=${(event) => run(event.target.form, fault.answer)}>${fault.answer}</button>`;
   return html`
     <form class="stack" novalidate onSubmit=${submit} onInput=${input}>
       ${children}

@@ -20,3 +20,11 @@ export function ExpiryWhilePaused({ options, backlogAge }) {
       ${backlogAge ? `The oldest has ${duration(Math.max(0, life - backlogAge))} left.` : ""}
     <//>`;
 }
+
+/** @param {{ options: Options }} queue */
+export const ExpiryAfterReset = ({ options: { ttl } }) =>
+  ttl > 0 &&
+  html`
+    <${Strip} tone="warn" title="Expired messages are skipped">
+      This queue's time to live is ${duration(ttl)}. The group receives no message that has been due for longer.
+    <//>`;

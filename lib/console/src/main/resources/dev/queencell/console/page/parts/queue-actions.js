@@ -21,12 +21,13 @@ import { requireQueue } from "./queue-list.js";
 /** The most operations that one call of the timers takes. */
 const TIMERS_AT_ONCE = 256;
 
-export async function configure(queue, options) {
+/** With `keepMessages`, options that would discard waiting messages are refused. */
+export async function configure(queue, options, keepMessages) {
   await requireQueue(queue);
-  return post("/api/v1/configure", { queue, options });
+  return post("/api/v1/configure", { queue, options, keepMessages });
 }
 
-async function loadOptions(queue) {
+export async function loadOptions(queue) {
   await requireQueue(queue);
   return (await get(route`/api/v1/resources/queues/${queue}`, { partitionLimit: 1 })).options;
 }

@@ -1,15 +1,12 @@
 // @ts-nocheck
 // A queue's options. Only changes are sent, so that unset options go on following their defaults.
 import {
-  Dialog,
   Field,
   Form,
   Loaded,
-  Strip,
   get,
   html,
   notify,
-  openDialog,
   refresh,
   route,
   session,
@@ -18,6 +15,8 @@ import {
 } from "../kit.js";
 import { DELIVERIES, OPEN_DELIVERIES, isWorkQueue } from "./delivery.js";
 import { configure } from "./queue-actions.js";
+
+const FIRST_DELAY_MS = 1000;
 
 /** By heading: name, label, default, and the choices of a word. */
 const OPTIONS = {
@@ -37,7 +36,7 @@ const OPTIONS = {
   ],
   Failures: [
     ["retryLimit", "Retry limit", 3],
-    ["retryDelay", "Retry delay, ms", 1000],
+    ["retryDelay", "Retry delay, ms", FIRST_DELAY_MS],
     ["retryDelayMax", "Maximum retry delay, ms", 60_000],
     [
       "retryLimitCounts",
@@ -111,18 +110,28 @@ const VARYING_DEFAULTS = {
     "chosen by each group's first pop. A work queue's mode changes once its groups have drained it",
   retentionEnabled: "set by the plan",
   completedRetentionSeconds: "set by the plan",
-  retryLimit: "3; 10 in jobs and shared, 12 with a target, 3 in SQS",
-  retryDelay: "1000; 5000 with a target, 0 in SQS",
-  retryDelayMax: "60000; 3600000 with a target, 0 in SQS or once retryDelay is set",
+  retryLimit: "3; 10 in jobs and shared, 12 with a target",
+  retryDelay: "1000; 5000 with a target",
+  retryDelayMax: "60000; 3600000 with a target, 0 once retryDelay is set",
 };
 
-/** @type {(saved: string, warning: string) => void} */
-const showDiscards = (saved, warning) =>
-  openDialog(html`
-    <${Dialog} title="Waiting messages will be discarded">
-      <${Strip} tone="warn">${warning.replace(/^the/, "The")}.<//>
-      <p>${saved} To keep the messages that have not expired yet, restore the previous values.</p>
-    <//>`);
+/** Saves options. If they discard waiting messages, the form asks first. */
+const saveOptions = (queue, options, { ask }) =>
+  configure(queue, options, true).catch((error) => {
+    if (error.code !== "would_discard") throw error;
+    ask(`Not saved yet: ${error.message}.`, "Save and discard them");
+    return configure(queue, options);
+  });
+
+/** The API derives either end of the backoff from the other, unless the call or the queue has both. */
+function shownBackoff(sent, { retryDelay, retryDelayMax }) {
+  if (sent.retryDelay != null && retryDelayMax > 0) return { retryDelayMax };
+  const movesDelay = sent.retryDelayMax > 0 && retryDelay > 0 && retryDelay !== FIRST_DELAY_MS;
+  return movesDelay ? { retryDelay } : {};
+}
+
+/** In an SQS queue, the redrive policy and the visibility timeout take their place. */
+const NOT_IN_SQS = ["retryLimit", "retryDelay", "retryDelayMax", "retryLimitCounts"];
 const FOR_WORK_QUEUES = ["partitionConcurrency", "partitionRate", "partitionRateSeconds"];
 const FOR_SPAN = ["windowBuffer", "leaseDurability"];
 
@@ -133,7 +142,7 @@ function obstacle(name, delivery) {
   return FOR_WORK_QUEUES.includes(name) ? "Only in delivery modes jobs, shared and ordered." : null;
 }
 
-function Options({ name: queue, options: stored, hasGroups, isSqs }) {
+function Options({ name: queue, options: stored, hasGroups, isSqs, hasTarget }) {
   const options = {
     // The API names the mode span only if that was declared.
     delivery: hasGroups ? "span" : "",
@@ -149,24 +158,25 @@ function Options({ name: queue, options: stored, hasGroups, isSqs }) {
     if (typeof fallback === "boolean") return text === "true";
     return typeof fallback === "string" ? text : Number(text);
   }
-  async function save(_, { changes }) {
+  async function save(_, form) {
+    const { changes } = form;
     const all = Object.values(OPTIONS).flat();
     const changed = all.filter(([name]) => name in changes);
     if (changed.length === 0) return notify("Nothing was changed.");
     const sent = Object.fromEntries(
       changed.map(([name, , fallback]) => [name, valueOf(name, changes[name], fallback)]),
     );
-    const { options: now, warning } = await configure(queue, {
-      ...sent,
-      dlqAfterMaxRetries: sent.deadLetterQueue,
-    });
+    const { options: now, warning } = await saveOptions(
+      queue,
+      { ...shownBackoff(sent, options), ...sent, dlqAfterMaxRetries: sent.deadLetterQueue },
+      form,
+    );
     // Some defaults depend on other options.
     const followers = all
       .filter(([name]) => !(name in sent) && name in now && now[name] !== options[name])
       .map(([name, label]) => ` “${label}” is now ${inWords(now[name])}.`);
     const saved = `Saved ${changed.map(([, label]) => `“${label}”`).join(", ")}.${followers.join("")}`;
-    if (warning) showDiscards(saved, warning);
-    else notify(saved);
+    notify(warning ? `${saved} Warning: ${warning}.` : saved);
     refresh();
   }
   // A value that the chosen mode refuses stays open, so that it can be reset in the same call.
@@ -178,9 +188,10 @@ function Options({ name: queue, options: stored, hasGroups, isSqs }) {
       options=${typeof fallback === "boolean" ? YES_NO : name === "delivery" && hasGroups ? DELIVERIES : choices}
       ...${typeof fallback === "number" && { type: "number", ...rangeOf(name, isSqs) }}
       disabled=${!session.may("admin") || isLocked(name, fallback)} />`;
+  const isOffered = ([name]) => !isSqs || hasTarget || !NOT_IN_SQS.includes(name);
   const cards = Object.entries(OPTIONS).map(
     ([title, own]) => html`
-      <section class="card stack"><h2>${title}</h2><div class="fields">${own.map(field)}</div></section>`,
+      <section class="card stack"><h2>${title}</h2><div class="fields">${own.filter(isOffered).map(field)}</div></section>`,
   );
   return session.may("admin")
     ? html`<${Form} action="Save changes" onSubmit=${save} onInput=${setTexts}>${cards}<//>`
@@ -190,5 +201,5 @@ function Options({ name: queue, options: stored, hasGroups, isSqs }) {
 export function Settings({ queue }) {
   const load = () => get(route`/api/v1/resources/queues/${queue.name}`, { partitionLimit: 1 });
   const detail = useLoad(load, [queue.name]);
-  return html`<${Loaded} from=${detail}>${(data) => html`<${Options} ...${data} hasGroups=${queue.groups.length > 0} isSqs=${Boolean(queue.sqs)} />`}<//>`;
+  return html`<${Loaded} from=${detail}>${(data) => html`<${Options} ...${data} hasGroups=${queue.groups.length > 0} isSqs=${Boolean(queue.sqs)} hasTarget=${Boolean(queue.target)} />`}<//>`;
 }

@@ -229,24 +229,25 @@ export const State = ({ of }) => html`<${Badge} tone=${of.tone}>${of.word}<//>`;
 
 export const groupLink = (group) => link("group", { group: group.name, queue: group.queueName });
 
-/** Names its message only where that is not the head. */
-function LastError({ error: { message, partition, offset }, head }) {
+/** Says so where the error is of another message than `head`. */
+export function LastError({ error: { message, partition, offset }, head }) {
   const isOfHead = partition === head.partition && offset === head.offset;
   return html`
-    <pre class="error-text" aria-label="Last error">${!isOfHead && `${partition} #${offset}: `}${message}</pre>`;
+    <pre class="error-text" aria-label="Last error">${!isOfHead && `Of another message, ${partition} #${offset}: `}${message}</pre>`;
 }
 
 export function Why({ group: row }) {
   const group = atAlarm(row);
   const { why, advice, error, showsHead, isStuck } = group.standing;
   const { partition, offset } = group.head ?? {};
+  const lastError = group.head?.lastError ?? group.lastError;
   const place = { queue: group.queueName, partition };
   const head = session.may("consume")
     ? html`<a href=${link("partition", { ...place, offset })}>Show the message</a>`
     : html`<a href=${link("messages", place)}>Show the partition</a>`;
   return html`
     <p>${why}</p>
-    ${error ? html`<pre class="error-text" aria-label="Last error">${error}</pre>` : group.lastError && html`<${LastError} error=${group.lastError} head=${group.head} />`}
+    ${error ? html`<pre class="error-text" aria-label="Last error">${error}</pre>` : lastError && html`<${LastError} error=${lastError} head=${group.head} />`}
     <p class="quiet">${advice} ${showsHead && head}</p>
     ${isStuck && html`<div class="actions interventions"><${Interventions} group=${group} head=${group.head} /></div>`}`;
 }

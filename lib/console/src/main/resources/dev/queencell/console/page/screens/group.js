@@ -34,8 +34,10 @@ import {
 } from "../kit.js";
 import { PARTITIONS_LISTED, QueueLink, useCluster } from "../parts/cluster.js";
 import { BacklogTiles, isWorkQueue, modeOf } from "../parts/delivery.js";
+import { ExpiryAfterReset } from "../parts/expiry.js";
 import { Interventions, callerText } from "../parts/interventions.js";
-import { Standing, groupName, hasConsumers } from "../parts/standing.js";
+import { loadOptions } from "../parts/queue-actions.js";
+import { LastError, Standing, groupName, hasConsumers } from "../parts/standing.js";
 
 const pathOf = (group) => route`/api/v1/consumer-groups/${group.name}/queues/${group.queueName}`;
 
@@ -46,7 +48,7 @@ const PLACES = [
 ];
 const EFFECTS = {
   time: "The group receives every message since that time, including completed ones, and skips earlier ones.",
-  start: "The group receives every stored message, including completed ones.",
+  start: "The group receives every stored message that has not expired, including completed ones.",
   end: "The group skips its whole backlog.",
 };
 const TIME_IN_WORK_QUEUE =
@@ -61,6 +63,7 @@ async function requireGroup({ name, queueName }) {
 
 function Move({ group, partition }) {
   const [{ to }, setValues] = useState({ to: "time" });
+  const { data: options } = useLoad(() => loadOptions(group.queueName));
   async function move({ to, time }) {
     if (to === "time" && Date.parse(time) > serverNow())
       throw new Error("That time is in the future. To skip the whole backlog, choose Latest.");
@@ -77,6 +80,7 @@ function Move({ group, partition }) {
       <${Field} label="Reset offset to" name="to" options=${PLACES} />
       ${to === "time" && html`<${Field} label="Reset offset to time" name="time" type="datetime-local" step="1" required />`}
       <p>${to === "time" && isWorkQueue(group) ? TIME_IN_WORK_QUEUE : EFFECTS[to]}</p>
+      ${to !== "end" && options && html`<${ExpiryAfterReset} options=${options} />`}
       <p>Where a message in flight is repeated or skipped, its acknowledgement is refused.</p>
     <//>`;
 }
@@ -124,7 +128,7 @@ function Partitions({ group, named }) {
   const lease = (row) => html`
     ${row.leaseExpiresAt ? html`<${When} at=${row.leaseExpiresAt} />` : "no lease"}
     ${row.holder && html`<p class="quiet">${callerText(row.holder)}</p>`}
-    ${row.lastError && html`<pre class="error-text">${row.lastError.message}</pre>`}`;
+    ${row.lastError && html`<${LastError} error=${row.lastError} head=${row} />`}`;
   const columns = [
     { title: "Partition", by: (row) => row.partition, cell: name },
     numbers("Backlog", (row) => row.offsetLag),
