@@ -198,10 +198,11 @@ class ConsoleOperationsIT extends ConsoleFixture {
         UPDATE queen_proxy.links
         SET created_at = created_at - interval '%1$s', expires_at = expires_at - interval '%1$s'
         WHERE email = '%2$s' RETURNING round(extract(epoch FROM expires_at - now()) / 86400)\
-        """;
+        """
+            .formatted(interval, email);
     try (var session = cell.processes.tenants.dataSource("postgres").getConnection();
         var sql = session.createStatement();
-        var row = sql.executeQuery(ageing.formatted(interval, email))) {
+        var row = sql.executeQuery(ageing)) {
       row.next();
       return row.getInt(1);
     }
