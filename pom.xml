@@ -54,6 +54,10 @@
     <!-- Leaves out all tests, integration tests too: failsafe reads the option only where it is named. -->
     <skipTests>false</skipTests>
 
+    <!-- Peers of the workers' benchmark. -->
+    <amqp-client.version>5.38.0</amqp-client.version>
+    <db-scheduler.version>16.7.1</db-scheduler.version>
+
     <angus-mail.version>2.0.5</angus-mail.version>
     <archunit.version>1.5.1</archunit.version>
     <!-- For tests: the proxy's check of signatures is held to this SDK's signer. -->

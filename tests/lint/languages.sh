@@ -28,7 +28,7 @@ find_files() {
   while IFS= read -r -d '' file; do
     if [[ ! $file =~ \.($1)$ || ! -f $file ]] || grep -qxF -- "$file" "$EXEMPT"; then continue; fi
     FILES+=("$file")
-    if [[ ! $file =~ $TEST_PATH || $file == tests/bench/peers/@(sends|shape)*.py ]]; then SOURCES+=("$file"); fi
+    if [[ ! $file =~ $TEST_PATH || $file == tests/bench/@(peers/@(sends|shape)*.py|workers/!(*_test.py)) ]]; then SOURCES+=("$file"); fi
   done < <(git ls-files -z --cached --others --exclude-standard)
   printf '%s: %d files, %d of them type-checked\n' "$1" "${#FILES[@]}" "${#SOURCES[@]}"
 }

@@ -134,7 +134,7 @@ reach_changes() {
   reach_readers "$@"
   for path in "$@"; do
     case $path in
-      examples/*.java) ;;
+      examples/*.java | tests/bench/workers/*.java) ;;
       *.java) if [[ -f $path ]]; then reach spotless error-prone && CHANGED_JAVA+=("$path"); fi ;;
       */src/main/*.sql) reach $(printf '%s\n' "${TESTS[@]}" | grep /growth/) ;;
       *.sh | *.bash | *.bats) reach lint ;;
@@ -147,6 +147,7 @@ reach_changes() {
       ?*:*) if is_service_code "$path"; then folders[${path%/*}]=$module; else used[$module]=1; fi ;;
       :client/python/* | :client/typescript/*) reach tests/scripts/{clients,libraries}.bats ;;
       :*.md | :docs/* | :Dockerfile | :.dockerignore) ;;
+      :tests/bench/workers/*) reach tests/scripts/peers.bats spotless ;;
       :examples/*) reach tests/scripts/{dev,libraries}.bats ;;
       :tests/scripts/*.bats) reach "$path" ;;
       :tools/* | :tests/scripts/* | :tests/lib/* | :tests/chaos.sh | :tests/neighbours.sh | :packaging/* | :loader.sh | :reset-cell-db.sh | :runpt.sh | :vm-cell.sh) reach "${SLOW_SCRIPT_TESTS[@]}" "${QUICK_SCRIPT_TESTS[@]}" ;;

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# How the benchmarks in tests/bench/peers judge their runs. No server starts.
+# How the benchmarks in tests/bench/peers and tests/bench/workers judge their runs. No server starts.
 
 load kit
 
@@ -9,4 +9,8 @@ load kit
 
 @test "the comparison of single sends divides the points of each round" {
   python3 -B "$ROOT/tests/bench/peers/sends_test.py"
+}
+
+@test "the comparison of workers divides by the best peer, and by other checkouts" {
+  python3 -B "$ROOT/tests/bench/workers/figures_test.py"
 }
