@@ -10,6 +10,7 @@ import dev.queencell.api.route.Operation;
 public final class MemberCount extends ScalarScan {
   private static final int LIST_DEPTH = 2;
   private static final int RESULT_DEPTH = 3;
+  private static final int RECORDS_DEPTH = 4;
 
   private final Operation what;
   private long count;
@@ -34,10 +35,13 @@ public final class MemberCount extends ScalarScan {
 
   @Override
   void opened(int depth, boolean isMemberList) {
-    if (depth == LIST_DEPTH) {
-      // The objects in the top-level list "messages" count, each from its first byte.
-      inMessages = what == Operation.POP && isMemberList && keyIs("messages");
-    } else if (depth == RESULT_DEPTH && inMessages) {
+    // The objects in a pop's "messages" and a fetch's "records" count, each from its first byte.
+    boolean isFetch = what == Operation.FETCH;
+    int listDepth = isFetch ? RECORDS_DEPTH : LIST_DEPTH;
+    if (depth == listDepth) {
+      inMessages =
+          isMemberList && (isFetch ? keyIs("records") : what == Operation.POP && keyIs("messages"));
+    } else if (depth == listDepth + 1 && inMessages) {
       count++;
     }
   }

@@ -37,7 +37,7 @@ final class AckAndPop {
   }
 
   /** Drops a pop that a limit has denied, and counts the refusal in the cluster's usage. */
-  static void refusePop(ProxyExchange exchange, Denial denial) {
+  private static void refusePop(ProxyExchange exchange, Denial denial) {
     exchange.edge.meter.add(
         exchange.limits.use().clusterUuid(), Refusals.usageClass(denial), 1, 0, 0, 0);
     dropPop(exchange);

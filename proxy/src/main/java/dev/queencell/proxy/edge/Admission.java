@@ -14,7 +14,6 @@ import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.edge.WindowAccounts.Kind;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Allowance.Purpose;
-import dev.queencell.proxy.limit.Denial;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -293,22 +292,22 @@ public final class Admission {
       exchange.wire.limitBatch(exchange);
     }
     reply.showLimits();
-    if (exchange.waiting.waits()) {
-      park();
+    if (exchange.waiting.waits() && !exchange.limits.park()) {
+      serveWithoutWaiting();
     }
     bodyRead = null;
     new Forwarding(exchange, reply, body).begin();
   }
 
-  private void park() {
-    try {
-      exchange.limits.park();
-    } catch (Denial denial) {
-      if (!exchange.route.acksAndPops()) {
-        throw denial;
-      }
-      AckAndPop.refusePop(exchange, denial);
-    }
+  /**
+   * Idle workers may hold all slots for good, so a long poll without one still gets the messages
+   * that are due. If there are none, a refusal makes its client pause. A request with
+   * acknowledgements needs their outcome instead, and its client's next pop has none.
+   */
+  private void serveWithoutWaiting() {
+    exchange.waiting = PopQuery.AT_ONCE;
+    exchange.wire.forbidWaiting(exchange);
+    exchange.isRefusedIfEmpty = !exchange.route.acksAndPops();
   }
 
   private void readSmallBody(Consumer<byte[]> next, Supplier<HttpProblem> broken) {

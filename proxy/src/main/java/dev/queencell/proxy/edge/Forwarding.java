@@ -364,7 +364,7 @@ final class Forwarding implements ResponseReceiver {
     return clientEnded
         && attempts.mayLease(response.status())
         && !response.isBegun()
-        && !(exchange.route.acksAndPops() && response.isBuffered() && !response.hasMessages());
+        && !(exchange.route.acksAndPops() && response.isEmpty());
   }
 
   /** Releases the lease, and responds without its messages. */
@@ -391,6 +391,9 @@ final class Forwarding implements ResponseReceiver {
       exchange.limits.refusedByBroker(denial.reason());
       new Inspection(exchange).hintAtCancelling();
       reply.refuse(denial);
+    } else if (exchange.isRefusedIfEmpty && response.isEmpty()) {
+      enter(Phase.OVER);
+      reply.refuse(exchange.limits.noSlot());
     } else if (crossesClientEnd(response)) {
       withhold();
     } else {

@@ -38,6 +38,11 @@ class NativeWire implements Wire {
   }
 
   @Override
+  public void forbidWaiting(ProxyExchange exchange) {
+    exchange.query = PopQuery.withoutWait(exchange.query);
+  }
+
+  @Override
   public void toBroker(ProxyExchange exchange, RequestBytes head) {
     exchange.headers.forward(ForwardedHeaders::isForBroker, head::header);
     if (exchange.route.is(Operation.TARGET_GET) && !exchange.edge.policy.targets().isOn()) {

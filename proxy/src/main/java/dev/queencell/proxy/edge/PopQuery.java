@@ -68,7 +68,7 @@ public record PopQuery(boolean waits, long timeoutMs) {
 
   /** The same query with another timeout. */
   static String withTimeout(String query, long timeoutMs) {
-    return with(query, "timeout", timeoutMs);
+    return with(query, "timeout", Long.toString(timeoutMs));
   }
 
   /** The most messages that a pop with this query may get; null is no query. */
@@ -90,11 +90,19 @@ public record PopQuery(boolean waits, long timeoutMs) {
 
   /** The same query with another batch. */
   static String withBatch(String query, long batch) {
-    return query == null ? "batch=" + batch : with(query, "batch", batch);
+    return with(query, "batch", Long.toString(batch));
   }
 
-  private static String with(String query, String parameter, long value) {
-    var others = Stream.of(query.split("&", -1)).filter(pair -> !has(pair, parameter));
+  /** The same query of a pop or a fetch, for a response at once. */
+  static String withoutWait(String query) {
+    return with(query, "wait", "false");
+  }
+
+  private static String with(String query, String parameter, String value) {
+    var others =
+        Stream.ofNullable(query)
+            .flatMap(pairs -> Stream.of(pairs.split("&", -1)))
+            .filter(pair -> !has(pair, parameter));
     return Stream.concat(others, Stream.of(parameter + "=" + value))
         .collect(Collectors.joining("&"));
   }

@@ -77,6 +77,9 @@ public final class ProxyExchange implements Deadline {
   /** Whether the broker may park the request, and for how long. */
   public PopQuery waiting;
 
+  /** Whether the request is a long poll that got no slot, and so gets no empty response. */
+  boolean isRefusedIfEmpty;
+
   /** Bytes of a body that was inspected. */
   public long bytesIn;
 

@@ -179,12 +179,20 @@ final class Relay {
     write(rest.hasRemaining() ? rest : null, true, () -> {}, onLeft);
   }
 
-  /** Whether a pop's buffered response has any message. */
-  boolean hasMessages() {
-    var messages = new MemberCount(Operation.POP);
+  /** Whether this is the whole, successful response of a pop or a fetch, and has no message. */
+  boolean isEmpty() {
+    // Over HTTP, a response without content announces no length.
+    if (!isBuffered || status != Status.OK) {
+      return status == Status.NO_CONTENT;
+    }
+    // The records of a fetch are not billed, so the wire has no counter for them.
+    var messages =
+        exchange.route.is(Operation.FETCH)
+            ? new MemberCount(Operation.FETCH)
+            : exchange.wire.counter(exchange, headers);
     var body = unsent();
     messages.feed(body.array(), body.arrayOffset() + body.position(), body.remaining());
-    return messages.count() > 0;
+    return messages.count() == 0;
   }
 
   boolean isRefusal() {

@@ -40,6 +40,9 @@ public interface Wire {
   /** Lowers the number of messages that a request may take to what the cluster's rate allows. */
   void limitBatch(ProxyExchange exchange);
 
+  /** Has the broker respond to a long poll at once, unless {@link #toBroker} sees to that. */
+  default void forbidWaiting(ProxyExchange exchange) {}
+
   /** Writes this protocol's headers for an attempt at the broker. */
   void toBroker(ProxyExchange exchange, RequestBytes head);
 

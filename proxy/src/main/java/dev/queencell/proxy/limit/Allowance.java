@@ -287,8 +287,7 @@ public final class Allowance {
   /** The broker would have refused the request for a cap outside shadow mode. */
   public void notedByBroker(Reason reason) {
     if (!shadowDenied) {
-      shadowDenied = true;
-      rules.notes.wouldBlock(cluster, reason.label());
+      notedInShadow(reason);
       use.giveBackMessages(pushItems);
     }
   }
@@ -304,15 +303,35 @@ public final class Allowance {
     return promisedBatch;
   }
 
-  /** Takes a slot for a pop that may wait, until {@link #unpark}. */
-  public void park() {
-    if (!shadowDenied && use.park(rules.cellParkedMax)) {
-      slot = Slot.OWN;
-    } else {
-      deny(new Denial(Reason.PARKED_POPS, "too many waiting pops", PARKED_RETRY_SECONDS));
-      use.parkOver();
-      slot = Slot.OVER;
+  /**
+   * Takes a slot for a pop that may wait, until {@link #unpark}.
+   *
+   * @return false when there is none. The pop must then not wait, and {@link #noSlot} refuses it if
+   *     it finds nothing.
+   */
+  public boolean park() {
+    if (!shadowDenied) {
+      if (use.park(rules.cellParkedMax)) {
+        slot = Slot.OWN;
+        return true;
+      }
+      // Workers without a slot keep polling, and could take every request from the producers.
+      use.noteWork();
+      if (isEnforced()) {
+        return false;
+      }
+      notedInShadow(Reason.PARKED_POPS);
     }
+    use.parkOver();
+    slot = Slot.OVER;
+    return true;
+  }
+
+  /** Notes and returns the denial of a long poll that got no slot, and has found no message. */
+  public Denial noSlot() {
+    rules.notes.blocked(cluster, Reason.PARKED_POPS.label());
+    var limit = use.mayPark() ? "the cell has no free slot" : "max_parked_pops is reached";
+    return new Denial(Reason.PARKED_POPS, "too many waiting pops: " + limit, PARKED_RETRY_SECONDS);
   }
 
   public boolean isParked() {
@@ -353,7 +372,11 @@ public final class Allowance {
       rules.notes.blocked(cluster, denial.reason().label());
       throw denial;
     }
+    notedInShadow(denial.reason());
+  }
+
+  private void notedInShadow(Reason reason) {
     shadowDenied = true;
-    rules.notes.wouldBlock(cluster, denial.reason().label());
+    rules.notes.wouldBlock(cluster, reason.label());
   }
 }

@@ -127,8 +127,8 @@ public final class ClusterUse {
   }
 
   /**
-   * Records a delivery or a settlement. A single one does not count as a worker: its debt ends by
-   * itself.
+   * Records a delivery, a settlement, or a long poll without a slot. A single one does not count as
+   * a worker: its debt ends by itself.
    */
   void noteWork() {
     long nowNs = cell.clock.getAsLong();

@@ -394,14 +394,22 @@ class AckAndPopIT {
   }
 
   @Test
-  void withoutAWaitingPlaceOnlyThePopIsRefused() {
-    var message = firstOf("q", 2);
+  void withoutASlotALongPollGetsWhatIsDueAndIsRefusedOnlyIfEmpty() {
+    var message = firstOf("q", 3);
     limit("{\"max_parked_pops\": 0}", "other?wait=true&timeout=1");
-    var response = ackAndPop(ONE + WAIT, message).send();
-    assertAcknowledged(response);
-    assertNothingPopped("rate_limited", response);
-    assertEquals(1, messageOf(call(tenant, "GET", POP + ONE).send()).path("data").asInt());
-    awaitMetered("read", 1, 0);
+    var second = ackAndPop(ONE + WAIT, message).send();
+    assertAcknowledged(second);
+    var ack = call(tenant, "POST", "/api/v1/ack/batch").body(acks(messageOf(second), "completed"));
+    assertEquals(200, ack.send().status());
+    var third = messageOf(call(tenant, "GET", POP + ONE + WAIT).send());
+    assertEquals(2, third.path("data").asInt());
+
+    var last = ackAndPop(ONE + WAIT, third).send();
+    assertAcknowledged(last);
+    assertNothingPopped("", last);
+    var empty = call(tenant, "GET", POP + ONE + WAIT).send();
+    assertEquals(429, empty.status());
+    assertTrue(empty.text().contains("max_parked_pops"), empty::text);
     var refusals =
         "SELECT coalesce(sum(amount), 0) FROM queen_proxy.tally_days"
             + " WHERE name = 'refused_parked_pops' AND cluster_id = '%s'"

@@ -483,7 +483,7 @@ class FamiliesIT extends EdgeFixture {
   }
 
   @Test
-  void aWaitingFetchTakesAParkedSlot() {
+  void aWaitingFetchTakesAParkedSlotAndOtherLongPollsGetWhatIsDue() {
     override("{'max_parked_pops':1}");
     done(push(tenant, ONE));
     var waiting =
@@ -491,6 +491,13 @@ class FamiliesIT extends EdgeFixture {
     Await.until("it is parked", () -> EdgeBench.metric(proxy, "queencell_proxy_parked_pops") == 1);
     assertRefused(429, "rate_limited", post("fetch", FETCH));
     done(post("fetch", FETCH.replace("30000", "0")));
+    var due = done(post("fetch", FETCH.replace("'offset':1", "'offset':0")));
+    assertEquals(1, due.at("/entries/0/records").size());
+    assertFalse(due.has("ignoredFields"), due::toString);
+    var ephemeralPop = "/api/v1/ephemeral/pop?queue=q&batch=9&wait=true";
+    done(post("ephemeral/push", TWO));
+    assertEquals(2, done(get(tenant, ephemeralPop)).path("messages").size());
+    assertRefused(429, "rate_limited", get(tenant, ephemeralPop));
     done(push(tenant, ONE));
     assertEquals(1, done(waiting.join()).at("/entries/0/records").size());
   }

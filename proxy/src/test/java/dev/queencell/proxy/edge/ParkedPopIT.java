@@ -91,7 +91,9 @@ class ParkedPopIT extends ForwardingFixture {
     var other = state.tenant("bench");
     try (var socket = pop(tenant).open()) {
       Await.until("one is parked", () -> broker.parked() == 1);
-      assertEquals(429, pop(other).send().status());
+      var refused = pop(other).send();
+      assertEquals(429, refused.status());
+      assertTrue(refused.text().contains("the cell has no free slot"), refused::text);
       assertTrue(socket.isConnected());
     }
   }

@@ -71,7 +71,9 @@ class ShadowModeTest {
         switch (step.kind()) {
           case 0 -> quota.admit(step.messages());
           case 1 -> {
-            quota.park();
+            if (!quota.park()) {
+              throw quota.noSlot();
+            }
             parked.addLast(quota);
           }
           case 2 -> quota.debitDelivered(step.count());

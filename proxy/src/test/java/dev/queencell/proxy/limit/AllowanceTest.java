@@ -376,19 +376,37 @@ class AllowanceTest implements Allowance.Notes {
   }
 
   @Test
+  void idleWorkersWithoutASlotLeaveASlowProducerItsPushes() {
+    var limits = TestLimits.like(FREE.limits()).with(PlanLimit.MAX_PARKED_POPS, 0);
+    var cluster = TestClusters.of("small", limits.build());
+    int pops = 0;
+    for (int second = 1; second <= 120; second++) {
+      while (!request(cluster).use().isOutOfRequests()) {
+        var pop = request(cluster);
+        pop.takeRequest(Purpose.CONSUME);
+        assertFalse(pop.park());
+        pops++;
+      }
+      request(cluster).takeRequest(Purpose.PRODUCE);
+      clock.pass(Duration.ofSeconds(1));
+    }
+    assertEquals(25 + 4 * 120, pops, 5, "pops and pushes together keep the plan's rate");
+  }
+
+  @Test
   void aPopHoldsItsWaitingSlotAndItsBatchUntilItEnds() {
     var limits = TestLimits.like(FREE.limits()).with(PlanLimit.MAX_PARKED_POPS, 1);
     var cluster = TestClusters.of("small", limits.build());
     var first = request(cluster);
-    first.park();
+    assertTrue(first.park());
     assertEquals(100, first.takeBatch(100));
-    assertThrows(Denial.class, () -> request(cluster).park());
+    assertFalse(request(cluster).park());
     assertEquals(1, request(cluster).takeBatch(100));
 
     assertTrue(first.unpark());
     first.end();
 
-    request(cluster).park();
+    assertTrue(request(cluster).park());
     assertEquals(99, request(cluster).takeBatch(100));
   }
 

@@ -94,7 +94,9 @@ public final class FetchRoutes implements Feature {
   private List<LogView> awaitViews(ApiRequest request, UUID tenant, FetchRequest fetch) {
     long waitBytes =
         WAIT_BYTES + 2L * fetch.bodyBytes() + (long) WAIT_ENTRY_BYTES * fetch.entries().size();
-    long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(fetch.waitMs());
+    // The proxy forbids the wait of a fetch beyond its tenant's limit on long polls.
+    long waitMs = "false".equals(request.query().text("wait")) ? 0 : fetch.waitMs();
+    long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs);
     while (true) {
       refuseWhilePaused();
       boolean mayWait = deadlineNanos - System.nanoTime() > 0;

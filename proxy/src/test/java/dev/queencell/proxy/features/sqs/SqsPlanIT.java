@@ -258,12 +258,15 @@ class SqsPlanIT extends EdgeFixture {
   }
 
   @Test
-  void beyondTheParkedSlotsOnlyAReceiveThatAsksToWaitIsHeld() {
+  void beyondTheParkedSlotsAReceiveGetsWhatIsDueAndIsHeldOnlyIfItAsksToWait() {
     override("{'max_parked_pops':0}");
+    var waiting = "{'QueueUrl':'q','WaitTimeSeconds':1,'VisibilityTimeout':600}";
     send("there");
 
-    assertNoMessages(json("ReceiveMessage", "{'QueueUrl':'q','WaitTimeSeconds':1}"));
-    assertEquals(1, receive().size());
+    assertEquals(1, served("ReceiveMessage", waiting).path("Messages").size());
+    assertEquals(0, receive().size());
+    assertNoMessages(json("ReceiveMessage", waiting));
+    Await.until("the held receive counts", () -> refusals("parked_pops") == 1);
   }
 
   @Test
