@@ -16,6 +16,7 @@ import dev.queencell.proxy.directory.SessionLookup;
 import dev.queencell.proxy.directory.SessionView;
 import dev.queencell.proxy.directory.StateUnavailableException;
 import dev.queencell.proxy.directory.UsedKeys;
+import dev.queencell.proxy.route.RouteClassifier;
 import dev.queencell.proxy.route.Scope;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
@@ -175,6 +176,11 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
     }
     if (!sharing) {
       refuseByStatus(named, exchange.route);
+    }
+    // The control plane has no rows, and one code hides whether it is switched on.
+    if (RouteClassifier.isUnknown(exchange.route)) {
+      boolean exists = StateForwarder.isControlPlane(exchange.http.path());
+      throw exists ? Refusals.routeBlocked() : Refusals.noSuchRoute();
     }
     refuseByRoute(named, exchange.route);
     var cluster = named;

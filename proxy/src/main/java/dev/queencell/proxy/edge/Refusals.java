@@ -98,6 +98,12 @@ public final class Refusals {
     return retryable(503, "the request took too long, and may still succeed", "unavailable");
   }
 
+  /** Queen MQ's libraries know by this code that a server lacks an optional route. */
+  static HttpProblem noSuchRoute() {
+    return new HttpProblem(404, "no such route", "no_such_route");
+  }
+
+  /** For a route that a cell has, but not for this caller. */
   static HttpProblem routeBlocked() {
     return new HttpProblem(404, "no such route", "route_blocked");
   }

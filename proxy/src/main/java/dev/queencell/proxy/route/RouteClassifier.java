@@ -65,6 +65,11 @@ public final class RouteClassifier {
     return route;
   }
 
+  /** True for the route of a request that has no row in the table, or an odd spelling. */
+  public static boolean isUnknown(Route route) {
+    return route.equals(UNKNOWN);
+  }
+
   /** True for a path under {@code /api} or {@code /streams} in any spelling, and for an odd one. */
   public static boolean mayBeApi(String rawPath) {
     var segments = PathSegments.read(rawPath);

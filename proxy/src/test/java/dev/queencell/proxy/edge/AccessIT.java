@@ -176,29 +176,29 @@ class AccessIT extends EdgeFixture {
 
   @ParameterizedTest
   @CsvSource({
-    "GET, /api/v1/pop?namespace=x",
-    "GET, /metrics",
-    "GET, /metrics/prometheus",
-    "POST, /internal/api/notify",
-    "GET, /api/v1/nonsense",
-    "GET, /api/v1/system/maintenance",
-    "GET, /api/v1/status",
-    "GET, /api/v1/stats/refresh",
-    "GET, /API/v1/pop/queue/q",
-    "GET, /METRICS",
-    "GET, //metrics",
-    "GET, /metrics/",
-    "GET, /api/v1/push/",
-    "POST, /api/cp/keys",
-    "GET, /api/edge/changes",
-    "BREW, /health",
+    "GET, /api/v1/pop?namespace=x, route_blocked",
+    "GET, /metrics, route_blocked",
+    "GET, /metrics/prometheus, route_blocked",
+    "POST, /internal/api/notify, route_blocked",
+    "GET, /api/v1/nonsense, no_such_route",
+    "POST, /streams/v1/claim, no_such_route",
+    "GET, /api/v1/system/maintenance, route_blocked",
+    "GET, /api/v1/status, route_blocked",
+    "GET, /api/v1/stats/refresh, no_such_route",
+    "GET, /API/v1/pop/queue/q, no_such_route",
+    "GET, /METRICS, no_such_route",
+    "GET, //metrics, no_such_route",
+    "GET, /metrics/, no_such_route",
+    "GET, /api/v1/push/, no_such_route",
+    "POST, /api/cp/keys, route_blocked",
+    "GET, /api/edge/changes, no_such_route",
+    "BREW, /health, no_such_route",
   })
-  void whatIsNotForTenantsDoesNotExist(String method, String path) {
+  void whatIsNotForTenantsDoesNotExist(String method, String path, String code) {
     var tenant = state.tenant("bench");
     var response = client.call(method, path).as(tenant).send();
     assertTrue(
-        (response.status() == 404 && response.code().equals("route_blocked"))
-            || response.status() == 400,
+        (response.status() == 404 && response.code().equals(code)) || response.status() == 400,
         response.status() + " " + response.text());
     assertEquals(List.of(), broker.seen());
   }

@@ -356,7 +356,7 @@ class GreedyTenantsIT {
     lastRefusals.put(call.toString(), told);
     if (status == 500 || status == 502) {
       faults.putIfAbsent(call.toString(), told);
-    } else if ((status == 404 && !response.text().contains("route_blocked"))
+    } else if ((status == 404 && !response.text().contains("no such route"))
         || status == 409
         || response.text().matches(".*#(UnsupportedOperation|ResourceNotFoundException).*")) {
       validated.add(call.toString());
