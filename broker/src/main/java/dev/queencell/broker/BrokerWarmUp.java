@@ -67,9 +67,9 @@ record BrokerWarmUp(BrokerConfig config, Gates gates, SampleTraffic.Plan plan)
 
   /**
    * The first JIT compiler takes a method after some hundred calls. On few CPUs the optimising one
-   * takes it after 15,000, and needs some thousand rounds more to catch up.
+   * takes it after 15,000, and needs some rounds more to catch up.
    */
-  static final SampleTraffic.Plan PLAN = new SampleTraffic.Plan(2_000, 22_000);
+  static final SampleTraffic.Plan PLAN = new SampleTraffic.Plan(2_000, 16_000);
 
   @Override
   public int rounds() {

@@ -29,9 +29,9 @@ class BrokerWarmUpIT extends BrokerCase {
     var config = BrokerConfig.read(new Settings(settings));
     neighbour.push("plain0", "p0", "theirs");
     try (var open = new GatesFixture(engine)) {
-      var workload = new BrokerWarmUp(config, open.gates, new SampleTraffic.Plan(40, 20));
+      var workload = new BrokerWarmUp(config, open.gates, new SampleTraffic.Plan(60, 20));
 
-      assertEquals(60, workload.run(() -> true));
+      assertEquals(80, workload.run(() -> true));
     }
     assertEquals(List.of("theirs"), neighbour.take("plain0"), "a queue of the same name");
   }

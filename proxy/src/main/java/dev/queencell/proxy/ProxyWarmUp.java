@@ -40,7 +40,7 @@ record ProxyWarmUp(ProxyConfig config, SampleTraffic.Plan plan) implements WarmU
    * On few CPUs the optimising compiler takes a method after 15,000 calls. Without a database,
    * varied rounds cost little more than plain ones.
    */
-  static final SampleTraffic.Plan PLAN = new SampleTraffic.Plan(9_000, 10_000);
+  static final SampleTraffic.Plan PLAN = new SampleTraffic.Plan(9_000, 7_500);
 
   /** With TLS there is more to compile, and the first handshakes leave no CPU for compilers. */
   private static final int TLS_GRACE_MS = 90_000;

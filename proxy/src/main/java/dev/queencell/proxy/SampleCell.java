@@ -69,6 +69,7 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
   private final byte[] committed = json("{\"success\":true,\"results\":[]}");
   private final byte[] single = delivery(1);
   private final byte[] batch = delivery(SampleTraffic.BATCH);
+  private final byte[] prefetched = delivery(SampleTraffic.PREFETCH);
 
   void register(RoutesConfig routes) {
     routes.get("/api/edge/clusters/*", ctx -> ctx.result(cluster(lastSegment(ctx), ctx.host())));
@@ -177,12 +178,16 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
     } else {
       exchange.responseHeader("Cache-Control", "no-store");
       exchange.responseCount(MessageCount.delivered(new int[] {0}, 1));
-      send(
-          exchange,
-          200,
-          exchange.query().contains("batch=" + SampleTraffic.BATCH + "&") ? batch : single);
+      send(exchange, 200, deliveryFor(exchange.query()));
     }
     return true;
+  }
+
+  private byte[] deliveryFor(String query) {
+    if (query.contains("batch=" + SampleTraffic.PREFETCH + "&")) {
+      return prefetched;
+    }
+    return query.contains("batch=" + SampleTraffic.BATCH + "&") ? batch : single;
   }
 
   private static void send(AsyncExchange exchange, int status, byte[] json) {
@@ -196,7 +201,7 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
     return json(
         "{\"success\":true,\"messages\":["
             + String.join(",", Collections.nCopies(messages, MESSAGE))
-            + "]}");
+            + "],\"prefetch\":true}");
   }
 
   private static byte[] json(String text) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.warmup.SampleTraffic;
 import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.Await;
 import java.io.IOException;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -89,13 +89,11 @@ class AsyncEdgeIT extends EdgeFixture {
         bench.environment(
             Map.of(
                 "QUEENCELL_STATE_URL", "http://127.0.0.1:1", "QUEENCELL_PROXY_TARGETS", "trusted"));
-    var asked = new AtomicInteger();
+    var plan = new SampleTraffic.Plan(60, 4);
 
-    int rounds =
-        new ProxyWarmUp(ProxyConfig.read(new Settings(settings)), ProxyWarmUp.PLAN)
-            .run(() -> asked.incrementAndGet() <= 60);
+    int rounds = new ProxyWarmUp(ProxyConfig.read(new Settings(settings)), plan).run(() -> true);
 
-    assertEquals(60, rounds);
+    assertEquals(64, rounds);
     assertEquals(POP, bench.broker.last().pathAndQuery());
   }
 

@@ -25,15 +25,19 @@ import java.util.stream.IntStream;
  * pushes, pops and acknowledges.
  *
  * <p>The <em>varied</em> rounds differ as real clients do, so that the compiler sees each branch:
- * most clients stay with one tenant, some use SQS, and some keep arriving as new tenants. The
- * <em>plain</em> rounds then repeat only the path of a single message, which is the cheapest way to
- * call its methods as often as the optimising compiler requires.
+ * most clients stay with one tenant, some work on a {@code jobs} queue, some use SQS, and some keep
+ * arriving as new tenants. The <em>plain</em> rounds then repeat only the paths of a single message
+ * and of a single job, which is the cheapest way to call their methods as often as the optimising
+ * compiler requires.
  */
 public final class SampleTraffic {
   public static final String HOST = "127.0.0.1";
 
   /** The messages of a round that has more than one. */
   public static final int BATCH = 40;
+
+  /** The most jobs that a library's worker prefetches in one pop. */
+  public static final int PREFETCH = 250;
 
   /** A payload of the usual size, with every kind of JSON value. */
   public static final String PAYLOAD =
@@ -60,6 +64,12 @@ public final class SampleTraffic {
 
   private static final int SQS_CLIENTS = 2;
   private static final int ARRIVING_CLIENTS = 4;
+  private static final int WORKER_CLIENTS = 4;
+
+  /** A worker finds a backlog in every so many of its varied rounds. */
+  private static final int ROUNDS_PER_BACKLOG = 41;
+
+  private static final int BACKLOG_PUSHES = 5;
 
   /** The rounds after which an arriving client becomes another tenant. */
   private static final int ROUNDS_PER_ARRIVAL = 4;
@@ -119,10 +129,13 @@ public final class SampleTraffic {
 
   private void runVaried(int number, int roundsMax, BooleanSupplier goesOn) {
     var queue = "sample" + number;
+    var worker = new Worker(queue, number % 2 == 1);
     int tenant = 0;
     for (int round = 0; round < roundsMax && goesOn.getAsBoolean(); round++) {
       if (number < SQS_CLIENTS) {
         sqsRound(queue, round);
+      } else if (number >= VARIED_CLIENTS - WORKER_CLIENTS) {
+        worker.variedRound(round);
       } else {
         if (number < SQS_CLIENTS + ARRIVING_CLIENTS && round % ROUNDS_PER_ARRIVAL == 0) {
           tenant = tenants.incrementAndGet();
@@ -140,18 +153,22 @@ public final class SampleTraffic {
   private void runPlain(int number, int roundsMax, BooleanSupplier goesOn) {
     var queue = "plain" + number;
     var emptyQueue = "empty" + number;
+    var worker = new Worker("jobs" + number, false);
     var idlePoll = CompletableFuture.completedFuture("");
     for (int round = 0; round < roundsMax && goesOn.getAsBoolean(); round++) {
       if (round % ROUNDS_PER_IDLE_POLL == 0 && idlePoll.isDone()) {
         idlePoll = plainPop(emptyQueue);
       }
-      var popped = plainPop(queue);
-      plainPush(queue, round);
-      ask(0, "POST /api/v1/ack/batch", acknowledgements(popped.join()), PLAIN_ROUND).join();
+      var message = plainPop(queue);
+      var job = worker.pop(1, PLAIN_ROUND);
+      // One commit serves both kinds of queue.
+      push(0, items(queue, "p" + round % 8, round, 1) + "," + worker.newJobs(1), PLAIN_ROUND);
+      ask(0, "POST /api/v1/ack/batch", acknowledgements(message.join()), PLAIN_ROUND).join();
+      worker.finish(job);
       rounds.incrementAndGet();
     }
     if (!idlePoll.isDone()) {
-      plainPush(emptyQueue, 0);
+      push(0, items(emptyQueue, "p0", 0, 1), PLAIN_ROUND);
     }
     idlePoll.join();
   }
@@ -160,8 +177,8 @@ public final class SampleTraffic {
     return ask(0, pop(queue, BATCH / 2) + "&wait=true&timeout=" + POLL_MS, "", PLAIN_ROUND);
   }
 
-  private void plainPush(String queue, int round) {
-    ask(0, "POST /api/v1/push", push(queue, round % 8, round, 1), PLAIN_ROUND).join();
+  private void push(int tenant, String items, int round) {
+    ask(tenant, "POST /api/v1/push", "{\"items\":[" + items + "]}", round).join();
   }
 
   private static String pop(String queue, int batch) {
@@ -189,12 +206,7 @@ public final class SampleTraffic {
     boolean autoAck = round % 13 == 5;
     var popped =
         ask(tenant, pop + "&wait=true&timeout=" + POLL_MS + "&autoAck=" + autoAck, "", round);
-    ask(
-            tenant,
-            "POST /api/v1/push",
-            push(queue, tenant == 0 ? round % 8 : 0, round, messages),
-            round)
-        .join();
+    push(tenant, items(queue, "p" + (tenant == 0 ? round % 8 : 0), round, messages), round);
     var delivery = popped.join();
     if (autoAck) {
       return;
@@ -210,8 +222,7 @@ public final class SampleTraffic {
   private void handleOnce(String queue, String delivery, int round) {
     var transaction =
         "{\"operations\":[{"
-            + member(delivery, delivery.indexOf("\"transactionId\""))
-            + lease(delivery)
+            + leased(delivery, delivery.indexOf("\"transactionId\""))
             + "\"type\":\"ack\",\"consumerGroup\":\"sample\"},{\"type\":\"push\",\"queue\":\"results\","
             + "\"payload\":1}],\"kv\":[{\"op\":\"putIfAbsent\",\"ns\":\"sample\",\"value\":true,"
             + "\"ttlSeconds\":600,\"required\":true,\"key\":\""
@@ -248,9 +259,13 @@ public final class SampleTraffic {
         round);
   }
 
-  private static String push(String queue, int partition, int round, int messages) {
-    var items = new StringJoiner(",", "{\"items\":[", "]}");
-    var place = "{\"queue\":\"" + queue + "\",\"partition\":\"p" + partition;
+  /**
+   * @param partition null for none
+   */
+  private static String items(String queue, String partition, int round, int messages) {
+    var items = new StringJoiner(",");
+    var place =
+        "{\"queue\":\"" + queue + (partition == null ? "" : "\",\"partition\":\"" + partition);
     for (int i = 0; i < messages; i++) {
       var name = round % 3 == 0 ? new UUID(round + 1, i).toString() : round + "-" + i;
       var id = round % 3 == 1 ? "" : "\",\"transactionId\":\"" + name;
@@ -259,17 +274,18 @@ public final class SampleTraffic {
     return items.toString();
   }
 
-  private static String lease(String delivery) {
-    return member(delivery, delivery.indexOf("\"partitionId\""))
-        + member(delivery, delivery.indexOf("\"leaseId\""));
+  /** The members that name the message whose transaction id is at an index, and its lease. */
+  private static String leased(String delivery, int at) {
+    return member(delivery, at)
+        + member(delivery, delivery.indexOf("\"partitionId\"", at))
+        + member(delivery, delivery.indexOf("\"leaseId\"", at));
   }
 
   private static String acknowledgements(String delivery) {
-    var lease = lease(delivery);
     var items = new StringJoiner(",", "{\"consumerGroup\":\"sample\",\"acknowledgments\":[", "]}");
     var id = "\"transactionId\"";
     for (int at = delivery.indexOf(id); at >= 0; at = delivery.indexOf(id, at + 1)) {
-      items.add("{" + member(delivery, at) + lease + "\"status\":\"completed\"}");
+      items.add("{" + leased(delivery, at) + "\"status\":\"completed\"}");
     }
     return items.toString();
   }
@@ -317,6 +333,56 @@ public final class SampleTraffic {
     var call = client.call(HOST, port, head -> head.lines(bytes), false, TIMEOUT_MS, response);
     (overHttp ? call.overHttp() : call).send();
     return response.whole;
+  }
+
+  /** A library's worker on a {@code jobs} queue: each pop acknowledges the jobs of the last one. */
+  private final class Worker {
+    private final String queue;
+    private final boolean namesPartitions;
+    private int pushes;
+    private String acknowledgements = "";
+
+    Worker(String queue, boolean namesPartitions) {
+      this.queue = queue;
+      this.namesPartitions = namesPartitions;
+    }
+
+    void variedRound(int round) {
+      if (round % ROUNDS_PER_BACKLOG == 1) {
+        for (int i = 0; i < BACKLOG_PUSHES; i++) {
+          push(0, newJobs(PREFETCH / BACKLOG_PUSHES), round);
+        }
+        finish(pop(PREFETCH, round));
+      } else {
+        int jobs = round % 5 == 2 ? BATCH / 4 : 1;
+        var popped = pop(jobs, round);
+        push(0, newJobs(jobs), round);
+        finish(popped);
+      }
+    }
+
+    String newJobs(int count) {
+      pushes++;
+      return items(queue, namesPartitions ? "p" + pushes % 8 : null, pushes, count);
+    }
+
+    CompletableFuture<String> pop(int jobs, int round) {
+      var line =
+          (acknowledgements.isEmpty() ? "GET" : "POST")
+              + (" /api/v1/pop/queue/" + queue + "?batch=" + jobs + "&partitions=" + jobs)
+              + "&leaseSeconds=600&defaultDelivery=jobs&consumerGroup=sample&subscriptionMode=all"
+              + ("&wait=true&timeout=" + POLL_MS);
+      return ask(0, line, acknowledgements, round);
+    }
+
+    void finish(CompletableFuture<String> popped) {
+      var delivery = popped.join();
+      // A refused acknowledgement has the status 200, and would warm up the wrong code.
+      if (!delivery.contains("\"prefetch\":true") || delivery.contains("\"refused\":[{")) {
+        throw new IllegalStateException("not the response that a worker gets: " + delivery);
+      }
+      acknowledgements = acknowledgements(delivery);
+    }
   }
 
   /** Collects the body of an HTTP response as text, and fails on an error status. */
