@@ -63,8 +63,10 @@ class Cell:
         is_used = self.home.exists()
         # A load would end the warm-up. A used cell gets it from the reset.
         warm = ["--warm"] if "--warm" in script.read_text() and not is_used else []
+        # Of the caller's settings, only those that shorten the start apply.
+        kept = [f"{name}={os.environ[name]}" for name in ("QUEENCELL_WARM_UP_MS", "QUEENCELL_AOT") if name in os.environ]
         try:
-            host.run(ROOT / "tests/runner/environment.sh",
+            host.run(ROOT / "tests/runner/environment.sh", "env", *kept,
                      script, "up", "--home", self.home, "--port-base", self.port, "--no-build",
                      "--cell-cpus", host.CPUS, "--cell-mem", host.GIB, *opened, *warm)
             group = re.search("QUEENCELL_CGROUP='(.*)'", (self.home / "cell.env").read_text())[1]
