@@ -199,6 +199,7 @@ JS
 @test "the requests of a Cloudflare Worker share one client" { new_tenant && timeout 900 node "$ROOT/tests/scripts/libraries/workers.mjs"; }
 
 @test "in a queue that nobody has declared, only the jobs of a named partition wait for each other" { scenario undeclared_queue; }
+@test "a worker says once that an earlier pop has made its group span" { scenario undeclared_span; }
 @test "a worker takes no more jobs of a mixed queue than it can run" { scenario mixed_queue; }
 @test "a poison job uses up its own retries, and becomes a dead letter" { scenario poison_job shared ordered span; }
 @test "a job that outlasts its lease time runs once" { scenario long_job; }

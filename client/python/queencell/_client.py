@@ -163,8 +163,8 @@ class Queen(_Client):
         A handler that returns completes its job, and one that raises fails it. At a stop, running handlers finish and
         other jobs are given back. Raises if the API key is revoked, or if the first pop gets a permanent error.
 
-        A queue whose `delivery` nobody has chosen becomes `jobs`: the jobs of a named partition run in order, and all
-        others side by side.
+        A new group gets the mode `jobs`, unless its queue has one: the jobs of a named partition run in order, and
+        all others side by side.
 
         For each idle handler, a pop takes one partition that keeps order, or one other job. From a backlog of quick
         jobs, the worker also prefetches about 20 ms of work for each handler, and gives back what has waited 100 ms.

@@ -37,6 +37,10 @@ PAUSE_SECONDS_MAX = 4
 LONG_JOB_LEASES = 5
 # A lane that was given back at once would return with the next pop.
 PARK_SECONDS = 5
+SPAN_WARNING = (
+    "an earlier pop has given this worker's group of queue {} the delivery mode span, so one job can hold up all"
+    ' others; to change that, declare the queue with delivery "jobs", using an admin key'
+)
 
 
 class Worker:
@@ -149,6 +153,8 @@ class Worker:
         self._acks.is_long_polling, sent_at = wait, time.monotonic()
         result, size_bytes = await self._request(self._pop_path(batch, partitions, wait), acks)
         messages, may_wait = result.get("messages", ()), result.get("prefetch", False)
+        if result.get("undeclaredSpan"):
+            self._transport.warn_once(SPAN_WARNING.format(self._queue))
         self.handlers.popped(partitions, len(messages), size_bytes, may_wait)
         self._acks.pause_seconds = self._pause_seconds(is_full=len(messages) >= max(1, room.idle))
         if messages:

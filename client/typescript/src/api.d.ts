@@ -91,8 +91,8 @@ export class Queen {
    * job, and one that throws fails it. At a stop, running handlers finish and other jobs are given
    * back. Rejects if the API key is revoked, or if the first pop gets a permanent error.
    *
-   * A queue whose `delivery` nobody has chosen becomes `jobs`: the jobs of a named partition run in
-   * order, and all others side by side.
+   * A new group gets the mode `jobs`, unless its queue has one: the jobs of a named partition run
+   * in order, and all others side by side.
    *
    * For each idle handler, a pop takes one partition that keeps order, or one other job. While a
    * backlog lasts, the worker also prefetches about 20 ms of work for each handler. It gives back a

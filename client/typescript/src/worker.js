@@ -30,6 +30,10 @@ const LAST_READ_MS = 20;
 const LAST_ACKS_MS = 3000;
 const PAUSE_MS_MAX = 4000;
 
+/** @param {{ queue: string }} settings */
+const spanWarning = ({ queue }) =>
+  `an earlier pop has given this worker's group of queue ${queue} the delivery mode span, so one job can hold up all others; to change that, declare the queue with delivery "jobs", using an admin key`;
+
 class Worker {
   #transport;
   #settings;
@@ -221,6 +225,7 @@ class Worker {
     /** @type {PoppedMessage[]} */
     const messages = result?.messages ?? [];
     const allowsPrefetch = result?.prefetch === true;
+    if (result?.undeclaredSpan) this.#transport.warnOnce(spanWarning(this.#settings));
     // A partition may have only one job, so a pop is full with one for each that it has asked for.
     this.#prefetch.popped(
       Math.min(size.batch, size.partitions),

@@ -135,6 +135,16 @@ def undeclared_queue(trial):
     equal(sorted(once), [*numbers(5), "after", *["hold"] * 3, "ordered"])
 
 
+def undeclared_span(trial):
+    trial.push("first")
+    trial.call("pop/queue/jobs?consumerGroup=workers&autoAck=true")
+    worker = trial.work()
+    for job in numbers(2):
+        trial.push(job)
+        worker.prints(f"end {job}")
+    equal(worker.logged("the delivery mode span"), 1)
+
+
 def mixed_queue(trial):
     """After a job of a partition, a pop for the rest of that partition would bring those without one."""
     trial.push("plain")

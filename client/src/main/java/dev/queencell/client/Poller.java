@@ -36,6 +36,9 @@ final class Poller {
         popped = send(pop);
         poppedNanos = System.nanoTime();
         backoff.reset();
+        if (popped.isUndeclaredSpan()) {
+          worker.warnOfSpan();
+        }
         brought = popped.isEmpty() ? brought : lanes.of(popped, sentNanos);
       } catch (RuntimeException | Error e) {
         if (!worker.isStopped()) {

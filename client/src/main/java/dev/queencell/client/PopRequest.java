@@ -130,7 +130,7 @@ public final class PopRequest {
     return new PopRequest(target.replace("wait=true", "wait=false"), queue, group, 0);
   }
 
-  /** A worker's pop, which makes the queue {@code jobs} if nobody has chosen its mode. */
+  /** A worker's pop, which makes a new group {@code jobs} unless its queue has a mode. */
   PopRequest ofWorker(int leaseSeconds) {
     return leaseSeconds(leaseSeconds).with("defaultDelivery", DeliveryMode.JOBS.word());
   }

@@ -10,11 +10,13 @@ import java.util.function.BooleanSupplier;
  */
 public final class PopResult {
   /** The wanted fields beside the messages. */
-  static final byte[][] FIELDS = Rows.columns("prefetch", "acknowledged", "popRefused");
+  static final byte[][] FIELDS =
+      Rows.columns("prefetch", "acknowledged", "popRefused", "undeclaredSpan");
 
   static final int ACKNOWLEDGED = 1;
   static final int POP_REFUSED = 2;
   private static final int PREFETCH = 0;
+  private static final int UNDECLARED_SPAN = 3;
 
   /** Nothing popped. */
   public static final PopResult EMPTY = parse(JsonBytes.ascii("{}"));
@@ -46,6 +48,11 @@ public final class PopResult {
   /** Whether a worker may hold the queue's jobs before it can start them. */
   boolean allowsPrefetch() {
     return rows.field(PREFETCH).asBoolean(false);
+  }
+
+  /** Whether an earlier pop has made a worker's group {@code span}, though no option says so. */
+  boolean isUndeclaredSpan() {
+    return rows.field(UNDECLARED_SPAN).asBoolean(false);
   }
 
   int sizeBytes() {

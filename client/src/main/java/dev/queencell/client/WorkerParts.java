@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,6 +31,7 @@ final class WorkerParts {
   final AckSender ackSender;
   final HeldAcks heldAcks;
   final ScheduledThreadPoolExecutor timers;
+  private final AtomicBoolean hasWarnedOfSpan = new AtomicBoolean();
 
   WorkerParts(
       QueenClient client,
@@ -101,6 +103,16 @@ final class WorkerParts {
   private void giveBackLateAfter(long nanos) {
     var ignored =
         timers.schedule(() -> giveBack(scheduler.takeLate()), nanos, TimeUnit.NANOSECONDS);
+  }
+
+  void warnOfSpan() {
+    if (!hasWarnedOfSpan.getAndSet(true)) {
+      LOG.warn(
+          "an earlier pop has given this worker's group of queue {} the delivery mode span, so one"
+              + " job can hold up all others; to change that, declare the queue with delivery"
+              + " \"jobs\", using an admin key",
+          settings.request().queue());
+    }
   }
 
   /** A listener's exception does not end the loop. */
