@@ -150,8 +150,7 @@ class Calls:
 
 
 def _note_if_incurable(delivery: Delivery, error: QueenError) -> None:
-    """The proxy's `invalid_request` is about the HTTP request, such as a body that was cut short."""
-    if (cure := CURES.get(type(error))) and error.code != "invalid_request" and not error.in_doubt:
+    if (cure := CURES.get(type(error))) and not error.in_doubt:
         error.args = (f"{error}; no retry can complete this job: {cure}",)
         delivery.incurable = error
 

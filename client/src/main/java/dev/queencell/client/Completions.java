@@ -47,14 +47,13 @@ final class Completions implements PopOrigin.Completer {
     }
   }
 
-  /** Null if a retry may succeed. {@code invalid_request} is about HTTP, such as a cut body. */
+  /** Null if a retry may succeed. */
   private static String cureOf(QueenClientException refusal) {
     var correct = "correct its follow-ups or key-value operations";
     return switch (refusal) {
       case QueenStatusException e when e.status() == 413 ->
           "shrink its follow-ups, or send them in pages with sendAll, with fixed transaction ids";
-      case QueenStatusException e when e.status() == 400 ->
-          e.code().equals(Codes.INVALID_REQUEST) ? null : correct;
+      case QueenStatusException e when e.status() == 400 -> correct;
       case RolledBackException e when e.reason().equals(Codes.BAD_REQUEST) -> correct;
       default -> null;
     };
