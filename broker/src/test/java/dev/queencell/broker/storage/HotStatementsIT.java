@@ -244,7 +244,7 @@ class HotStatementsIT {
             ones,
             ones,
             leased));
-    explain(statement, "open_messages_delete", keys + ", " + ids());
+    explain(statement, "open_messages_delete", keys);
   }
 
   /** A window with ten keys behind its index, and ten keys of which half are in it. */

@@ -54,17 +54,28 @@ final class Invariants {
     storage
         .view()
         .loggedCursors(row -> loggedCursors.put(List.of(row.partitionId(), row.groupId()), row));
-    durable.openMessages(
-        partitionIds,
-        row ->
-            storedOpen
-                .computeIfAbsent(List.of(row.partitionId(), row.groupId()), _ -> new HashMap<>())
-                .put(row.offset(), row));
+    durable.openMessages(partitionIds, this::addOpen);
+    if (!writer.checkpoints.rollsForward()) {
+      for (var row : storage.view().loggedLeases()) {
+        require(storedPartitions.containsKey(row.partitionId()), "only a loaded queue logs", row);
+        require(
+            writer.directory.groups().anyMatch(group -> group.id == row.groupId()),
+            "a deleted group has no logged lease",
+            row);
+        addOpen(row);
+      }
+    }
     durable
         .deadLetterSums(queueIds)
         .forEach(sum ->
             storedDeadLetters.put(
                 sum.partitionId() == 0 ? -sum.queueId() : sum.partitionId(), sum.count()));
+  }
+
+  private void addOpen(OpenRow row) {
+    var ofCursor =
+        storedOpen.computeIfAbsent(List.of(row.partitionId(), row.groupId()), _ -> new HashMap<>());
+    require(ofCursor.put(row.offset(), row) == null, "a logged lease has no row", row);
   }
 
   /** Checks the memory in itself, and against what the next term would load. */

@@ -31,6 +31,7 @@ import java.util.UUID;
 public final class Commit {
   public final EntryRows entries = new EntryRows();
   public final OpenRows open = new OpenRows();
+  public final LeaseLog leases = new LeaseLog();
   public final PagingRows paging = new PagingRows();
   public final List<Change> changes = new ArrayList<>();
 
@@ -84,12 +85,14 @@ public final class Commit {
   /** The commit empties the cursor log, whose first row has this stamp; or 0. */
   public long cursorLogGoneFrom;
 
+  /** The key of this commit's row in the cursor log, which is greater than all earlier ones. */
+  public long cursorLogStamp;
+
   final List<SegmentRow> segments = new ArrayList<>();
   final List<CursorRow> newCursors = new ArrayList<>();
   final List<CursorRow> changedCursors = new ArrayList<>();
   final List<PartitionContents> contents = new ArrayList<>();
   final List<CursorRow> loggedCursors = new ArrayList<>();
-  long cursorLogStamp;
   long segmentBytes;
 
   /**
@@ -122,15 +125,14 @@ public final class Commit {
     (row.revision() == 1 ? newCursors : changedCursors).add(row);
   }
 
-  /**
-   * Adds a cursor to this commit's row in the cursor log, with the revision of the cursor's own
-   * row.
-   *
-   * @param stamp the key of the log row, which is greater than all earlier stamps
-   */
-  public void logCursor(long stamp, CursorRow row) {
-    cursorLogStamp = stamp;
+  /** Adds a cursor to this commit's row in the cursor log, with the revision of its own row. */
+  public void logCursor(CursorRow row) {
     loggedCursors.add(row);
+  }
+
+  /** Whether the commit leaves a row in the cursor log. */
+  public boolean appendsToLog() {
+    return !(loggedCursors.isEmpty() && leases.isEmpty()) && cursorLogGoneFrom == 0;
   }
 
   /** Adds a partition's offsets and size, as they are after this commit, to the checkpoint. */
@@ -142,7 +144,7 @@ public final class Commit {
     return segments.isEmpty()
         && newCursors.isEmpty()
         && changedCursors.isEmpty()
-        && loggedCursors.isEmpty()
+        && !appendsToLog()
         && entries.isEmpty()
         && paging.states.isEmpty()
         && partitions.isEmpty()

@@ -21,7 +21,7 @@ public final class CommitProbe {
     if (!commit.segments.isEmpty()) {
       return snapshot.hasSegment(commit.segments.getFirst());
     }
-    if (!commit.loggedCursors.isEmpty()) {
+    if (commit.appendsToLog()) {
       return snapshot.hasLoggedCursors(commit.cursorLogStamp);
     }
     var cursors = commit.changedCursors.isEmpty() ? commit.newCursors : commit.changedCursors;

@@ -9,7 +9,6 @@ import dev.queencell.broker.storage.Rows.OpenRow;
 import dev.queencell.broker.storage.Rows.RateRow;
 import dev.queencell.broker.storage.Rows.RetryRow;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -19,18 +18,6 @@ import java.util.List;
  * a commit whose outcome is unknown.
  */
 public final class OpenRows {
-  private static final Comparator<OpenKey> KEY_ORDER =
-      Comparator.comparingLong(OpenKey::partitionId)
-          .thenComparingLong(OpenKey::groupId)
-          .thenComparingLong(OpenKey::offset);
-
-  /** Consecutive offsets of one cursor, which one descent of the index finds. */
-  private record Run(OpenKey first, long lastOffset) {
-    OpenKey next() {
-      return new OpenKey(first.partitionId(), first.groupId(), lastOffset + 1);
-    }
-  }
-
   /** Before the new rows: a seek and a pop may close and open one offset in the same commit. */
   public final List<OpenKey> closed = new ArrayList<>();
 
@@ -46,14 +33,12 @@ public final class OpenRows {
   /** Adds the statements, which follow those of the cursors. */
   void addTo(List<Part> parts) {
     if (!closed.isEmpty()) {
-      var runs = closedRuns();
       parts.add(
           Part.of(
               "open_messages/delete",
-              longs(runs, run -> run.first.partitionId()),
-              longs(runs, run -> run.first.groupId()),
-              longs(runs, run -> run.first.offset()),
-              longs(runs, Run::lastOffset)));
+              longs(closed, OpenKey::partitionId),
+              longs(closed, OpenKey::groupId),
+              longs(closed, OpenKey::offset)));
     }
     if (!opened.isEmpty()) {
       var columns = changingColumns(opened);
@@ -94,15 +79,6 @@ public final class OpenRows {
               longs(rates, RateRow::groupId),
               rates.stream().map(RateRow::log).toArray(byte[][]::new)));
     }
-  }
-
-  private List<Run> closedRuns() {
-    var runs = new ArrayList<Run>();
-    for (var key : closed.stream().sorted(KEY_ORDER).toList()) {
-      boolean continues = !runs.isEmpty() && runs.getLast().next().equals(key);
-      runs.add(new Run(continues ? runs.removeLast().first : key, key.offset()));
-    }
-    return runs;
   }
 
   private static List<Object> changingColumns(List<OpenRow> rows) {

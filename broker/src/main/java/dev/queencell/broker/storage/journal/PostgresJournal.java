@@ -115,9 +115,10 @@ final class PostgresJournal implements Journal {
     if (!commit.changedCursors.isEmpty()) {
       parts.add(Part.changedCursors(commit.changedCursors, commit.changedCursors.size()));
     }
-    if (!commit.loggedCursors.isEmpty()) {
+    if (commit.appendsToLog()) {
       var cursors = CursorLog.encode(commit.loggedCursors, commit.cursorLogStamp);
-      parts.add(Part.of("cursor_log/append", commit.cursorLogStamp, cursors));
+      parts.add(
+          Part.of("cursor_log/append", commit.cursorLogStamp, cursors, commit.leases.encode()));
     }
     commit.open.addTo(parts);
     commit.paging.addTo(parts);

@@ -7,6 +7,7 @@ import dev.queencell.broker.storage.Rows.Contents;
 import dev.queencell.broker.storage.Rows.CursorRow;
 import dev.queencell.broker.storage.Rows.HighestIds;
 import dev.queencell.broker.storage.Rows.LimitsRow;
+import dev.queencell.broker.storage.Rows.OpenRow;
 import dev.queencell.broker.storage.Rows.SegmentRow;
 import dev.queencell.broker.storage.TenantSummary;
 import dev.queencell.broker.storage.Timeline;
@@ -17,6 +18,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
@@ -120,6 +122,13 @@ record PostgresSnapshot(Connection connection, Tx tx) implements Snapshot {
           CursorLog.decode(row.getBytes("cursors"), row.getLong("stamp"), each);
         });
     return firstStamp.get();
+  }
+
+  @Override
+  public Collection<OpenRow> loggedLeases() throws SQLException {
+    var log = new LeaseLog.Reader();
+    tx.visit("cursor_log/leases", row -> log.read(row.getBytes("leases")));
+    return log.leases();
   }
 
   @Override

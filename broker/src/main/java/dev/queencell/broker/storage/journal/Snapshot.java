@@ -5,9 +5,11 @@ import dev.queencell.broker.storage.Rows.Contents;
 import dev.queencell.broker.storage.Rows.CursorRow;
 import dev.queencell.broker.storage.Rows.HighestIds;
 import dev.queencell.broker.storage.Rows.LimitsRow;
+import dev.queencell.broker.storage.Rows.OpenRow;
 import dev.queencell.broker.storage.Rows.SegmentRow;
 import dev.queencell.broker.storage.TenantSummary;
 import java.sql.SQLException;
+import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.BiConsumer;
@@ -59,6 +61,9 @@ public interface Snapshot extends AutoCloseable {
    * @return the stamp of the log's first row; 0 for none
    */
   long loggedCursors(Consumer<CursorRow> each) throws SQLException;
+
+  /** The leases that are in the cursor log alone, as the rows that they would have. */
+  Collection<OpenRow> loggedLeases() throws SQLException;
 
   List<TraceSum> traceSums() throws SQLException;
 

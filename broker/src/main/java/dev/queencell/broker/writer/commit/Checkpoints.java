@@ -14,9 +14,10 @@ import java.util.SequencedMap;
 /**
  * Decides when the writer's commits bring lagging rows up to date (a <em>checkpoint</em>). Updates
  * are costly, so a push only inserts a segment and leaves its partition's row behind, and a busy
- * commit appends its changed cursors to the <em>cursor log</em>. Every few seconds a checkpoint
- * updates those rows, over several commits. Its last commit stores {@code checkpointMicros}: the
- * partitions' rows include all segments older than that.
+ * commit appends its changed cursors to the <em>cursor log</em>, as any commit does with the first
+ * leases of jobs. Every few seconds a checkpoint updates those rows, over several commits. Its last
+ * commit stores {@code checkpointMicros}: the partitions' rows include all segments older than
+ * that.
  *
  * <p>After a crash, the next term <em>rolls the rows forward</em> from the newer segments and the
  * log. It does so before any command, because loading a tenant reads only the rows.
@@ -83,9 +84,8 @@ public final class Checkpoints {
     boolean isDue = !rollsForward() && untilDueNanos(nanoTime) == 0;
     // No logging while a checkpoint empties the log, or on a nearly full disk, as the log grows.
     boolean mayLog = !isDue && !stopping && disk.marksPassed() == 0;
-    long logStamp = mayLog ? commit.nowMicros() : 0;
     // Retention learns of each changed cursor, since old segments may have waited for it.
-    cursorWrites.close(commit.rows(), logStamp, retention::completed);
+    cursorWrites.close(commit.rows(), commit.nowMicros(), mayLog, retention::completed);
     if (isDue) {
       addCheckpoint(nanoTime);
     }

@@ -17,6 +17,7 @@ import dev.queencell.broker.storage.journal.Commit;
 import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
+import dev.queencell.broker.writer.jobs.OpenMessage.Stored;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.CursorStatus;
 import dev.queencell.broker.writer.queue.CursorTimes;
@@ -82,6 +83,8 @@ final class MessageCursor extends GroupCursor {
 
   /** The messages whose rows the open commit inserts, updates or deletes. */
   private List<OpenMessage> unwritten = List.of();
+
+  int loggedLeases; // The open messages that are in the lease log, and have no row.
 
   PartitionRate rate = PartitionRate.UNUSED;
   private Wakeups.Wakeup<Runnable> wakeup;
@@ -497,6 +500,9 @@ final class MessageCursor extends GroupCursor {
   void copy(OpenMessage message, Segment content) {
     partition.queue.addCopyBytes(content.frames().length - message.copyBytes);
     message.copyBytes = content.frames().length;
+    if (message.stored == Stored.IN_LOG) {
+      markRowDirty(message);
+    }
     writeCopy(message.offset, content);
   }
 
@@ -722,6 +728,9 @@ final class MessageCursor extends GroupCursor {
   @Override
   public void discard() {
     markGone();
+    if (hasLoggedLeases()) { // A restart would give them rows, which nothing would delete.
+      commit.rows().leases.end(partition.id, group.id, 0, Long.MAX_VALUE);
+    }
     budget.endWaitAtLimit(this);
     for (var message : List.copyOf(open.all())) {
       release(message);
@@ -745,8 +754,13 @@ final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  protected void addDetailRows(Commit rows) {
-    new StoredMessageCursor(this).write(unwritten, rows);
+  protected boolean hasLoggedLeases() {
+    return loggedLeases > 0;
+  }
+
+  @Override
+  protected void addDetailRows(Commit rows, boolean mayLog) {
+    new StoredMessageCursor(this).write(unwritten, rows, mayLog);
     unwritten = List.of();
     if (rate.isUnwritten()) {
       rate = rate.written();

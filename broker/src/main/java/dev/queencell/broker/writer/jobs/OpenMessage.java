@@ -24,6 +24,13 @@ final class OpenMessage {
     CLOSED // The open commit deletes its row.
   }
 
+  enum Stored {
+    NOWHERE,
+    /** Its first lease is in the {@code LeaseLog}. Any change but its end gives it a row. */
+    IN_LOG,
+    IN_ROW
+  }
+
   /** The {@link #leaseSize} of a message whose call was cut. */
   static final int CUT = -2;
 
@@ -69,7 +76,7 @@ final class OpenMessage {
 
   int leaseSize; // The number of messages in the lease; 0 for unknown, or APART or CUT.
 
-  boolean stored; // The message has a row.
+  Stored stored = Stored.NOWHERE;
 
   boolean dirty; // The open commit writes or deletes the row.
 
@@ -97,7 +104,7 @@ final class OpenMessage {
     unanswered = row.unanswered();
     leaseSize = row.leaseSize();
     alone = row.alone();
-    stored = true;
+    stored = Stored.IN_ROW;
   }
 
   State state() {

@@ -8,7 +8,10 @@ import dev.queencell.broker.storage.Rows.OpenRow;
 import dev.queencell.broker.storage.Rows.RateRow;
 import dev.queencell.broker.storage.Rows.Turns;
 import dev.queencell.broker.storage.journal.Commit;
+import dev.queencell.broker.storage.journal.LeaseLog;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
+import dev.queencell.broker.writer.jobs.OpenMessage.Stored;
+import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;
 import dev.queencell.broker.writer.queue.StoredCursor;
@@ -17,9 +20,10 @@ import java.util.List;
 
 /**
  * Writes a cursor's open messages to their rows, and rebuilds the cursor when it returns to memory.
- * After a crash there are only the rows. An idle queue that is unloaded in good order also gets a
- * <em>saved state</em>, with what only memory knew, such as who holds each lease. The order of the
- * values in {@link #save} is a stored format, which {@link #restore} follows.
+ * After a crash there are only the rows, which by then include the logged leases. An idle queue
+ * that is unloaded in good order also gets a <em>saved state</em>, with what only memory knew, such
+ * as who holds each lease. The order of the values in {@link #save} is a stored format, which
+ * {@link #restore} follows.
  *
  * <p>A tenant's load calls {@code load} for the cursor's row, then either {@code restore}, if a
  * state was saved, or {@code load} for each open row, and last {@code loaded}. An idle partition
@@ -58,15 +62,43 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
     }
   }
 
-  void write(List<OpenMessage> unwritten, Commit rows) {
+  /** Stores the changed messages; unless it may log, it also gives all logged ones their rows. */
+  void write(List<OpenMessage> unwritten, Commit rows, boolean mayLog) {
     for (var message : unwritten) {
       message.dirty = false;
-      if (message.state() != State.CLOSED) {
-        (message.stored ? rows.open.changed : rows.open.opened).add(message.toRow(cursor));
-        message.stored = true;
-      } else if (message.stored) { // One that opens and closes in one commit never has a row.
+      write(message, rows, mayLog);
+    }
+    if (!mayLog && cursor.loggedLeases > 0) {
+      for (var message : cursor.open.all()) {
+        if (message.stored == Stored.IN_LOG) {
+          write(message, rows, /* mayLog= */ false);
+        }
+      }
+    }
+  }
+
+  private void write(OpenMessage message, Commit rows, boolean mayLog) {
+    var before = message.stored;
+    if (before == Stored.IN_LOG) {
+      rows.leases.end(cursor.partition.id, cursor.group.id, message.offset, message.offset);
+      cursor.loggedLeases--;
+    }
+    if (message.state() == State.CLOSED) {
+      if (before == Stored.IN_ROW) {
         rows.open.closed.add(new OpenKey(cursor.partition.id, cursor.group.id, message.offset));
       }
+      return;
+    }
+    var row = message.toRow(cursor);
+    // One commit of a checkpoint may have to write all that a cursor has logged.
+    boolean hasRoom = cursor.loggedLeases < OpenCommit.OPEN_MESSAGES_MAX;
+    if (before == Stored.NOWHERE && mayLog && hasRoom && LeaseLog.isFirstLease(row)) {
+      rows.leases.add(row);
+      cursor.loggedLeases++;
+      message.stored = Stored.IN_LOG;
+    } else {
+      (before == Stored.IN_ROW ? rows.open.changed : rows.open.opened).add(row);
+      message.stored = Stored.IN_ROW;
     }
   }
 

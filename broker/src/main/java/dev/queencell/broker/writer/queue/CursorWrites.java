@@ -1,12 +1,16 @@
 package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.storage.Rows.CursorRow;
+import dev.queencell.broker.storage.Rows.OpenKey;
+import dev.queencell.broker.storage.Rows.OpenRow;
 import dev.queencell.broker.storage.journal.Commit;
 import dev.queencell.broker.storage.journal.Snapshot;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.process.BudgetUse;
 import java.sql.SQLException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * Persists the changes of cursors. A commit that changes few cursors updates their rows. A commit
  * that changes many appends those that have a row to the cursor log, as one entry, and their rows
  * lag until the next checkpoint. A busy cursor then costs PostgreSQL one update every few seconds,
- * not one per commit.
+ * not one per commit. The same entry holds first leases of jobs, in any commit, and the checkpoint
+ * writes rows for those that are still open.
  *
  * <p>The log is read only when a broker starts or takes over. A load, or a move to another cell,
  * reads the rows, so a tenant's rows are brought up to date before it is unloaded or moved. Wakeups
@@ -39,15 +44,18 @@ public final class CursorWrites {
   private final int loggedMin; // A commit with at least this many changed cursors logs them.
   private final List<GroupCursor> dirty = new ArrayList<>(); // Changed in the open commit.
 
-  /** The cursors whose last change is in the log alone. */
+  /** The cursors whose last change, or some of whose leases, are in the log alone. */
   private final SequencedSet<GroupCursor> lagging = new LinkedHashSet<>();
 
   /** The last change of each cursor in the log that the last term has left. */
   private final SequencedMap<Key, CursorRow> inherited = new LinkedHashMap<>();
 
+  private final Deque<OpenRow> inheritedLeases = new ArrayDeque<>();
+  private boolean isRestoring;
+
   private long firstStamp; // The key (a commit's time) of the log's first row; 0 if empty.
 
-  private int logged; // The changes of cursors that this term has in the log.
+  private int logged; // The changes of cursors and the leases that this term has in the log.
 
   private volatile int loggedAtClose; // A copy of that for other threads.
 
@@ -64,19 +72,28 @@ public final class CursorWrites {
     firstStamp =
         snapshot.loggedCursors(
             row -> inherited.put(new Key(row.partitionId(), row.groupId()), row));
+    inheritedLeases.addAll(snapshot.loggedLeases());
+    isRestoring = firstStamp != 0;
   }
 
   /** Whether the last term's log has yet to be applied; nothing else may be decided before. */
   public boolean isRestoring() {
-    return !inherited.isEmpty();
+    return isRestoring;
   }
 
-  /** Applies some cursors of the last term's log, and empties the log with the last of them. */
-  public void restore(Commit rows, int cursorsMax) {
-    for (int i = 0; i < cursorsMax && isRestoring(); i++) {
+  /** Applies some of the last term's log, and empties the log with the last of it. */
+  public void restore(Commit rows, int rowsMax) {
+    for (int i = 0; i < rowsMax && !inherited.isEmpty(); i++) {
       rows.restoredCursors.add(inherited.pollFirstEntry().getValue());
     }
-    if (!isRestoring()) {
+    for (int i = 0; i < rowsMax && !inheritedLeases.isEmpty(); i++) {
+      var row = inheritedLeases.remove();
+      // An earlier term, or an earlier attempt of this commit, may have inserted it.
+      rows.open.closed.add(new OpenKey(row.partitionId(), row.groupId(), row.offset()));
+      rows.open.opened.add(row);
+    }
+    if (inherited.isEmpty() && inheritedLeases.isEmpty()) {
+      isRestoring = false;
       emptyLog(rows);
     }
   }
@@ -96,31 +113,36 @@ public final class CursorWrites {
     }
     if (old.dirty) {
       old.dirty = false; // It stays in the list, where the commit skips it.
-      old.addDetailRows(rows); // Deletes the rows of the messages that it has just completed.
+      // Deletes the rows of the messages that it has just completed.
+      old.addDetailRows(rows, /* mayLog= */ false);
     }
     lagging.remove(old);
   }
 
   /**
    * Adds the changed cursors to a commit that closes, and reports the partition of each. {@code
-   * logStamp} is a time that no other commit has, and the key of its log entry; 0 forbids logging.
+   * stamp} is a time that no other commit has, and the key of its log entry.
    */
-  public void close(Commit rows, long logStamp, Consumer<Partition> changed) {
+  public void close(Commit rows, long stamp, boolean mayLog, Consumer<Partition> changed) {
+    rows.cursorLogStamp = stamp;
     dirty.removeIf(cursor -> !cursor.dirty);
-    boolean logs = logStamp != 0 && dirty.size() >= loggedMin;
+    boolean logsCursors = dirty.size() >= loggedMin;
     for (var cursor : dirty) {
       check(cursor);
       cursor.dirty = false;
-      boolean hasRow = cursor.revision > 0;
-      if (logs && hasRow && !tenants.isMoving(cursor.tenant())) {
-        rows.logCursor(logStamp, cursor.toRow());
-        cursor.addDetailRows(rows);
-        lagging.add(cursor);
+      boolean logs = mayLog && !tenants.isMoving(cursor.tenant());
+      boolean lags = logs && logsCursors && cursor.revision > 0;
+      if (lags) {
+        rows.logCursor(cursor.toRow());
         logged++;
-        firstStamp = firstStamp == 0 ? logStamp : firstStamp;
+      } else {
+        writeOwnRow(rows, cursor);
+      }
+      cursor.addDetailRows(rows, logs);
+      if (lags || cursor.hasLoggedLeases()) {
+        lagging.add(cursor);
       } else {
         lagging.remove(cursor);
-        writeRow(rows, cursor);
       }
       changed.accept(cursor.partition);
       if (!cursor.gone) {
@@ -128,6 +150,8 @@ public final class CursorWrites {
       }
     }
     dirty.clear();
+    logged += rows.leases.leaseCount();
+    firstStamp = firstStamp == 0 && rows.appendsToLog() ? stamp : firstStamp;
     loggedAtClose = logged;
   }
 
@@ -145,12 +169,16 @@ public final class CursorWrites {
   }
 
   private static void writeRow(Commit rows, GroupCursor cursor) {
-    cursor.revision = CursorRow.revisionAfter(cursor.revision); // Supersedes its logged changes.
-    rows.cursor(cursor.toRow());
-    cursor.addDetailRows(rows);
+    writeOwnRow(rows, cursor);
+    cursor.addDetailRows(rows, /* mayLog= */ false);
   }
 
-  /** The changes of cursors in the log; for any thread. */
+  private static void writeOwnRow(Commit rows, GroupCursor cursor) {
+    cursor.revision = CursorRow.revisionAfter(cursor.revision); // Supersedes its logged changes.
+    rows.cursor(cursor.toRow());
+  }
+
+  /** The changes of cursors and the leases in the log; for any thread. */
   public BudgetUse logUse() {
     return new BudgetUse(loggedAtClose, LOG_CURSORS_MAX);
   }
@@ -170,7 +198,10 @@ public final class CursorWrites {
    * none is left; the commit then empties the log.
    */
   boolean checkpoint(Commit rows, int cursorsMax) {
-    for (int i = 0; i < cursorsMax && !lagging.isEmpty(); i++) {
+    int openedMax = rows.open.opened.size() + OpenCommit.OPEN_MESSAGES_MAX;
+    for (int i = 0;
+        i < cursorsMax && !lagging.isEmpty() && rows.open.opened.size() < openedMax;
+        i++) {
       catchUp(rows, lagging.removeFirst());
     }
     if (lagging.isEmpty()) {

@@ -319,7 +319,12 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   public abstract CursorRow toRow();
 
   /** Notes that a commit has the cursor, and adds the rows of what else has changed with it. */
-  protected abstract void addDetailRows(Commit rows);
+  protected abstract void addDetailRows(Commit rows, boolean mayLog);
+
+  /** Whether some leases have no row yet. {@link #addDetailRows} writes them unless it may log. */
+  protected boolean hasLoggedLeases() {
+    return false;
+  }
 
   /** Suspends delivery with a wakeup that ends it; restores a saved suspension. */
   protected abstract void suspendUntil(Suspension.Why why, long micros);

@@ -238,7 +238,7 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  protected void addDetailRows(Commit rows) {
+  protected void addDetailRows(Commit rows, boolean mayLog) {
     if (lease != null) {
       lease.unwritten = false;
     }

@@ -1,5 +1,5 @@
 -- name: append
-INSERT INTO queen.cursor_log (stamp, cursors) VALUES (?, ?)
+INSERT INTO queen.cursor_log (stamp, cursors, leases) VALUES (?, ?, ?)
 
 -- name: delete
 -- A range of the primary key, which skips the rows of earlier checkpoints that an old snapshot keeps.
@@ -10,6 +10,10 @@ DELETE FROM queen.cursor_log WHERE stamp >= ?
 SELECT stamp, cursors
 FROM queen.cursor_log
 ORDER BY stamp
+
+-- name: leases
+-- The same rows.
+SELECT leases FROM queen.cursor_log ORDER BY stamp
 
 -- name: probe
 -- Did a commit in doubt happen? By primary key.

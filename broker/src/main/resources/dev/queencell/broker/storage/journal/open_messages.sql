@@ -2,11 +2,8 @@
 -- By primary key, like all statements here. ANY keeps the planner from a sequential scan of a table that it believes to
 -- be tiny.
 DELETE FROM queen.open_messages o
-USING (
-  SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[])
-) AS run (partition_id, group_id, first, last)
-WHERE o.partition_id = ANY (ARRAY[run.partition_id]) AND o.group_id = run.group_id
-  AND o.message_offset BETWEEN run.first AND run.last
+USING (SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[])) AS n (partition_id, group_id, message_offset)
+WHERE o.partition_id = ANY (ARRAY[n.partition_id]) AND o.group_id = n.group_id AND o.message_offset = n.message_offset
 
 -- name: insert
 -- Saves each delivery a lookup, so the primary key rejects a duplicate only of a row in its first generation.

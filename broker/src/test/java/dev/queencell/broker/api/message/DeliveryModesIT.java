@@ -326,9 +326,10 @@ class DeliveryModesIT extends SkippingBrokerCase {
     queue("shared", options, "stuck", "b");
     var got = pop(2);
     assertDone(client.ack(got.get(1), "completed"));
+    long partition = PartitionId.parse(got.getFirst().partitionId()).partition();
+    Await.until("a checkpoint has written its row", () -> openRows(partition) == 1);
     DATABASE.execute(
-        "UPDATE queen.open_messages SET opened_at_micros = 0 WHERE partition_id = "
-            + PartitionId.parse(got.getFirst().partitionId()).partition());
+        "UPDATE queen.open_messages SET opened_at_micros = 0 WHERE partition_id = " + partition);
     restart();
     Await.until("the segment is gone", () -> listed().at("/messages/total").intValue() == 1);
     for (var query : List.of("", "&contains=stuck", "&transactionId=stuck", "&status=processing")) {
@@ -412,7 +413,7 @@ class DeliveryModesIT extends SkippingBrokerCase {
     var partition = PartitionId.parse(pop(2).getFirst().partitionId()).partition();
     client.pop("q", "consumerGroup=g&subscriptionMode=all&batch=1");
 
-    assertEquals(3, openRows(partition));
+    Await.until("a checkpoint has written the rows", () -> openRows(partition) == 3);
 
     client.delete("consumer-groups/g");
     Await.until("the group's row is gone", () -> openRows(partition) == 2);

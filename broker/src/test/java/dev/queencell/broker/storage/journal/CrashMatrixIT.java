@@ -275,8 +275,10 @@ class CrashMatrixIT {
         var responses = gather(crashed);
         try (var _ = lock(_ -> WRITTEN_TABLES)) {
           killWaiting(responses);
+          var killedAt = value(CELLS.getFirst(), "now()");
           launch();
-          Await.until("the former sessions have ended", () -> waitingCommits() == 0);
+          // The new writers wait for the locks too, to apply the log.
+          Await.until("the former sessions have ended", () -> waitingCommits(killedAt) == 0);
         }
       }
       case RESPONDED -> {
@@ -338,7 +340,10 @@ class CrashMatrixIT {
 
   private void killWaiting(List<CompletableFuture<ApiResponse>> responses) throws IOException {
     openGate();
-    Await.value("all commits are sent", this::waitingCommits, waiting -> waiting == CELLS.size());
+    Await.value(
+        "all commits are sent",
+        () -> waitingCommits("infinity"),
+        waiting -> waiting == CELLS.size());
     killUnanswered(responses);
   }
 
@@ -374,12 +379,13 @@ class CrashMatrixIT {
         held -> held == CELLS.size());
   }
 
-  private int waitingCommits() {
+  private int waitingCommits(String ofSessionsBefore) {
     return Integer.parseInt(
         value(
             CELLS.getFirst(),
             "count(*) FROM pg_stat_activity WHERE datname LIKE 'crash%'"
-                + " AND application_name = 'queencell-journal' AND wait_event_type = 'Lock'"));
+                + " AND application_name = 'queencell-journal' AND wait_event_type = 'Lock'"
+                + " AND backend_start < '%s'".formatted(ofSessionsBefore)));
   }
 
   private static void killUnanswered(List<CompletableFuture<ApiResponse>> responses) {

@@ -306,9 +306,9 @@ enum CrashOperation {
   /** The kinds of commit that the broker writes; operations of one kind are killed in one. */
   enum Commit {
     /** One compound statement. */
-    HOT("queen.open_messages"),
+    HOT("queen.cursor_log, queen.open_messages"),
     /** An explicit transaction. */
-    RARE("queen.open_messages"),
+    RARE("queen.cursor_log, queen.open_messages"),
     /** A deletion commits what was decided before it, and then itself alone. */
     OF_QUEUE_DELETION("queen.queue_reclaims"),
     OF_GROUP_DELETION("queen.group_reclaims"),

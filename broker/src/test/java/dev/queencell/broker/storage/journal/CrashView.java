@@ -1,5 +1,6 @@
 package dev.queencell.broker.storage.journal;
 
+import dev.queencell.broker.storage.Rows.OpenRow;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Message;
 import java.sql.Connection;
@@ -78,11 +79,35 @@ record CrashView(
     }
   }
 
+  /** Reads the logged leases and the rows in one snapshot, since a checkpoint may move them. */
   private static List<Place> places(Connection connection, ApiClient client, String queue)
+      throws SQLException {
+    connection.setAutoCommit(false);
+    try (var statement = connection.createStatement()) {
+      statement.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
+      var log = new LeaseLog.Reader();
+      try (var row = statement.executeQuery("SELECT leases FROM queen.cursor_log ORDER BY stamp")) {
+        while (row.next()) {
+          log.read(row.getBytes(1));
+        }
+      }
+      return places(connection, client, queue, List.copyOf(log.leases()));
+    } finally {
+      connection.setAutoCommit(true);
+    }
+  }
+
+  private static List<Place> places(
+      Connection connection, ApiClient client, String queue, List<OpenRow> logged)
       throws SQLException {
     try (var query =
         connection.prepareStatement(
             """
+            WITH open AS (
+              SELECT partition_id, group_id, message_offset, due_at_micros, leased, deliveries, failures
+              FROM queen.open_messages
+              UNION ALL
+              SELECT *, true, 1, 0 FROM unnest(?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[]))
             SELECT g.name, c.committed, c.retries,
                    CASE WHEN c.lease_until > now() + interval '10000 s' THEN 'leased long'
                         WHEN c.lease_until > now() THEN 'leased' ELSE '' END,
@@ -92,15 +117,19 @@ record CrashView(
                          CASE WHEN leased THEN 'leased' WHEN due > now() THEN 'waits' END,
                          CASE WHEN due > now() + interval '10000 s' THEN 'long' END,
                          'deliveries=' || nullif(deliveries, 1), 'failures=' || nullif(failures, 0))
-                       FROM queen.open_messages o, to_timestamp(due_at_micros / 1e6) due
+                       FROM open o, to_timestamp(due_at_micros / 1e6) due
                        WHERE (o.partition_id, o.group_id) = (c.partition_id, c.group_id)
                        ORDER BY message_offset), ', ') || '}' END
             FROM queen.cursors c JOIN queen.groups g ON g.id = c.group_id
             JOIN queen.queues q ON q.id = g.queue_id
             WHERE q.tenant = ? AND q.name = ? ORDER BY g.name
             """)) {
-      query.setObject(1, client.tenant());
-      query.setString(2, queue);
+      query.setObject(1, Part.longs(logged, OpenRow::partitionId));
+      query.setObject(2, Part.longs(logged, OpenRow::groupId));
+      query.setObject(3, Part.longs(logged, OpenRow::offset));
+      query.setObject(4, Part.longs(logged, OpenRow::dueAtMicros));
+      query.setObject(5, client.tenant());
+      query.setString(6, queue);
       var places = new ArrayList<Place>();
       try (var row = query.executeQuery()) {
         while (row.next()) {

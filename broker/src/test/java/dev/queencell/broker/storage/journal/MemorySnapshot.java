@@ -6,12 +6,14 @@ import dev.queencell.broker.storage.Rows.Contents;
 import dev.queencell.broker.storage.Rows.CursorRow;
 import dev.queencell.broker.storage.Rows.HighestIds;
 import dev.queencell.broker.storage.Rows.LimitsRow;
+import dev.queencell.broker.storage.Rows.OpenRow;
 import dev.queencell.broker.storage.Rows.PartitionRow;
 import dev.queencell.broker.storage.Rows.QueueRow;
 import dev.queencell.broker.storage.Rows.SegmentRow;
 import dev.queencell.broker.storage.TenantSummary;
 import dev.queencell.broker.storage.journal.MemoryTables.CursorKey;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -80,8 +82,15 @@ record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot 
   @Override
   public long loggedCursors(Consumer<CursorRow> each) {
     tables.cursorLog.forEach(
-        (stamp, rows) -> CursorLog.decode(CursorLog.encode(rows, stamp), stamp, each));
+        (stamp, row) -> CursorLog.decode(CursorLog.encode(row.cursors(), stamp), stamp, each));
     return tables.cursorLog.isEmpty() ? 0 : tables.cursorLog.firstKey();
+  }
+
+  @Override
+  public Collection<OpenRow> loggedLeases() {
+    var log = new LeaseLog.Reader();
+    tables.cursorLog.values().forEach(row -> log.read(row.leases()));
+    return log.leases();
   }
 
   @Override

@@ -52,7 +52,7 @@ final class MemoryTables {
   final Map<Long, Long> lastDueMicros = new HashMap<>();
   final Map<Long, PagingRow> pagingStates = new HashMap<>();
   final Map<CursorKey, CursorRow> cursors = new LinkedHashMap<>();
-  final NavigableMap<Long, List<CursorRow>> cursorLog = new TreeMap<>();
+  final NavigableMap<Long, LogRow> cursorLog = new TreeMap<>();
   final NavigableMap<OpenKey, OpenRow> openMessages =
       new TreeMap<>(
           Comparator.comparingLong(OpenKey::partitionId)
@@ -80,6 +80,8 @@ final class MemoryTables {
   long queueIdMax;
   long partitionIdMax;
   long groupIdMax;
+
+  record LogRow(List<CursorRow> cursors, byte[] leases) {}
 
   record CursorKey(long partitionId, long groupId) {
     static CursorKey of(CursorRow row) {
@@ -138,8 +140,9 @@ final class MemoryTables {
   }
 
   private void writeCursorLog(Commit commit) {
-    if (!commit.loggedCursors.isEmpty()) {
-      cursorLog.put(commit.cursorLogStamp, commit.loggedCursors);
+    if (commit.appendsToLog()) {
+      cursorLog.put(
+          commit.cursorLogStamp, new LogRow(commit.loggedCursors, commit.leases.encode()));
     }
     commit.restoredCursors.stream()
         .filter(this::followsStoredRow)
@@ -289,7 +292,8 @@ final class MemoryTables {
     for (var row : commit.changedCursors) {
       require(followsStoredRow(row), CURSOR_CHANGED, row);
     }
-    require(!cursorLog.containsKey(commit.cursorLogStamp), UNIQUE_VIOLATION, commit.cursorLogStamp);
+    boolean isLoggedTwice = commit.appendsToLog() && cursorLog.containsKey(commit.cursorLogStamp);
+    require(!isLoggedTwice, UNIQUE_VIOLATION, commit.cursorLogStamp);
   }
 
   private static <T> void requireUnique(Collection<T> rows, Function<T, Object> key)

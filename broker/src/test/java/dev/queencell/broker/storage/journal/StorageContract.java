@@ -67,6 +67,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -244,8 +245,8 @@ abstract class StorageContract extends StorageFixture {
   @Test
   void aLoggedCursorIsRestoredWithItsLeaseUnlessItsRowHasChangedSince() throws SQLException {
     write(commit -> commit.cursor(cursor(1, 4, 0)));
-    write(commit -> commit.logCursor(7, cursor(1, 5, 0)));
-    write(commit -> commit.logCursor(9, cursor(1, 6, 3_600_009)));
+    write(logging(7, commit -> commit.logCursor(cursor(1, 5, 0))));
+    write(logging(9, commit -> commit.logCursor(cursor(1, 6, 3_600_009))));
     assertEquals(cursor(1, 4, 0), storedCursor());
 
     var logged = new ArrayList<CursorRow>();
@@ -259,6 +260,63 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(6, storedCursor().committed());
     assertEquals(2, storedCursor().revision());
     assertEquals(0, readCursorLog(logged));
+  }
+
+  @Test
+  void theLogHoldsTheFirstLeasesThatNoLaterEntryHasEnded() throws SQLException {
+    write(commit -> commit.cursorLogGoneFrom = 1);
+    var first = LongStream.of(0, 1, 2, 4, 5).mapToObj(at -> firstLease(id, at, 1)).toList();
+    var others = List.of(firstLease(id, 6, 2), firstLease(id + 1, 7, 2), firstLease(id + 2, 0, 2));
+    write(
+        logging(
+            7,
+            commit -> Stream.concat(first.stream(), others.stream()).forEach(commit.leases::add)));
+    write(
+        logging(8, commit -> commit.leases.add(firstLease(id, 1, 3))),
+        commit -> LongStream.of(1, 2, 5).forEach(at -> commit.leases.end(id, id, at, at)),
+        commit -> commit.leases.end(id + 2, id, 0, Long.MAX_VALUE));
+    assertEquals(
+        List.of(first.get(0), firstLease(id, 1, 3), first.get(3), others.get(0), others.get(1)),
+        loggedLeases());
+    assertEquals(List.of(), storedOpen());
+
+    write(commit -> commit.cursorLogGoneFrom = 7);
+    assertEquals(List.of(), loggedLeases());
+  }
+
+  private OpenRow firstLease(long partitionId, long offset, long lease) {
+    long at = 100 + lease;
+    return new OpenRow(
+        partitionId,
+        id,
+        offset,
+        10 + offset,
+        20 + offset,
+        30 + offset,
+        at,
+        lease,
+        -lease,
+        true,
+        at,
+        900 + lease,
+        1,
+        0,
+        at,
+        0,
+        false,
+        0,
+        5,
+        false);
+  }
+
+  private static Consumer<Commit> logging(long stamp, Consumer<Commit> entry) {
+    return entry.andThen(commit -> commit.cursorLogStamp = stamp);
+  }
+
+  private List<OpenRow> loggedLeases() throws SQLException {
+    try (var snapshot = storage().snapshot()) {
+      return List.copyOf(snapshot.loggedLeases());
+    }
   }
 
   private long readCursorLog(List<CursorRow> into) throws SQLException {
@@ -275,8 +333,10 @@ abstract class StorageContract extends StorageFixture {
             commit -> commit.segment(segment(0, 1, 1)),
             commit -> commit.cursor(cursor(1, 4, 0)),
             commit -> commit.cursor(cursor(2, 4, 0)),
-            commit -> commit.logCursor(7, cursor(2, 5, 0)),
-            commit -> commit.logCursor(8, cursor(2, 5, 0)),
+            logging(7, commit -> commit.logCursor(cursor(2, 5, 0))),
+            logging(8, commit -> commit.logCursor(cursor(2, 5, 0))),
+            logging(9, commit -> commit.leases.add(firstLease(id, 0, 1))),
+            logging(10, commit -> commit.leases.end(id, id, 0, 0)),
             commit -> commit.traces.add(trace()),
             commit -> {
               commit.entries.add(entry, 1, entry.bytes());
