@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * still change the cursors of a moving tenant, and those changes are never logged.
  */
 public final class CursorWrites {
-  /** A new term reads the whole log into its heap: 7 MiB, and about as much for the cursors. */
+  /** A new term reads the whole log, and keeps up to about 200 bytes for each of its changes. */
   private static final int LOG_CURSORS_MAX = 100_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(CursorWrites.class);
@@ -198,7 +198,7 @@ public final class CursorWrites {
    * none is left; the commit then empties the log.
    */
   boolean checkpoint(Commit rows, int cursorsMax) {
-    int openedMax = rows.open.opened.size() + OpenCommit.OPEN_MESSAGES_MAX;
+    int openedMax = rows.open.opened.size() + Math.max(cursorsMax, OpenCommit.OPEN_MESSAGES_MAX);
     for (int i = 0;
         i < cursorsMax && !lagging.isEmpty() && rows.open.opened.size() < openedMax;
         i++) {
