@@ -44,8 +44,8 @@ public record PopRequest(
    * @param fromNew whether it starts after the stored messages
    * @param from the instant at which it starts, or null
    * @param conflation whether it takes only the newest message of a partition
-   * @param choosesJobs whether it makes the queue "jobs", and not "span", if it is the first
-   *     consumer and no mode is declared
+   * @param choosesJobs whether its first pop makes the group "jobs", and not "span", in a queue
+   *     without a mode
    */
   public record Subscriber(
       String group, boolean fromNew, Instant from, boolean conflation, boolean choosesJobs) {

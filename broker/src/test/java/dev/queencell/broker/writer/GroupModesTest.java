@@ -278,6 +278,20 @@ class GroupModesTest {
   }
 
   @Test
+  void aDeletedGroupLeavesNothingOfAJobThatASpanHasCompleted() {
+    pop("work", 1);
+    queue.pushTo(DEFAULT, 3_600, "later");
+    pass(1_800);
+    pop("log", 1);
+    pass(1_801);
+    assertEquals(List.of("later"), drain("log"));
+    groups().delete(queue.tenant(), "work", "q", true);
+
+    assertEquals(0, queue.view().deadLetters());
+    assertEquals(List.of(), drain("log"));
+  }
+
+  @Test
   void anyNextGroupInheritsTheDelayedJobsOfTheLastOne() {
     pop("work", 1);
     queue.pushTo(DEFAULT, 600, "later");

@@ -152,9 +152,10 @@ final class Requeue {
     if (group.isSeeding() || holds(group, cursor.partition, copy.offset())) {
       return false;
     }
-    boolean wasBackfilled = // A backfill takes copies from a cursor that defers, and for no span.
+    // A backfill takes copies from a cursor that defers. A span gets only what has a segment.
+    boolean wasBackfilled =
         group.subscribes()
-            && !group.options().leasesSpans()
+            && (!group.options().leasesSpans() || copy.offset() >= cursor.partition.firstOffset())
             && group.subscribedFromMicros() <= createdAt
             && cursor.defers();
     // An older group has passed the message itself, if only by a seek. A younger one has got it if
