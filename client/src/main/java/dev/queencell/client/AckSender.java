@@ -67,8 +67,13 @@ final class AckSender {
       }
     }
 
-    private void end() {
+    private void settle() {
       taken.forEach(each -> each.lease.settled(each.settles));
+      taken.clear();
+    }
+
+    private void end() {
+      settle();
       lock.lock();
       try {
         isBlocked &= !hasSuccessors;
@@ -174,7 +179,10 @@ final class AckSender {
       boolean mayWait =
           !load.hasSuccessors && load.batch.sizeBytes() <= PopRequest.WAITING_BODY_BYTES_MAX;
       var sent = mayWait ? pop : pop.withoutWait();
-      carriers -= sent.waitMs() > 0 ? 1 : 0;
+      if (sent.waitMs() > 0) {
+        carriers--;
+        load.settle(); // The cell applies the acks before the pop waits, so they need no renewal.
+      }
       return new Ride(sent, load);
     } finally {
       lock.unlock();

@@ -2,7 +2,6 @@ package dev.queencell.client;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -233,7 +232,7 @@ public final class Consumption implements AutoCloseable {
         .handler
         .overdue
         .standstill(handlerThreads.size())
-        .or(() -> pollers.stream().map(Poller::failure).filter(Objects::nonNull).findFirst());
+        .or(() -> Optional.ofNullable(worker.pollFailure));
   }
 
   /** Waits until the loop has been closed and has ended. */

@@ -132,10 +132,16 @@ final class Lanes {
   }
 
   private void giveBack(List<PoppedMessage> part, Renewal lease) {
-    var verdicts = new ArrayList<HandlerVerdict>();
-    delivery(part, verdicts::add).oneByOne(() -> true);
     lease.judged(part);
-    worker.ackSender.add(new AckSender.Acks(verdicts, lease, part.size(), false));
+    worker.ackSender.add(new AckSender.Acks(givenBack(part), lease, part.size(), false));
+  }
+
+  private List<HandlerVerdict> givenBack(List<PoppedMessage> messages) {
+    var verdicts = new ArrayList<HandlerVerdict>();
+    if (!messages.isEmpty()) {
+      new Delivery(messages, worker.handler, worker::report, verdicts::add).oneByOne(() -> true);
+    }
+    return verdicts;
   }
 
   private BooleanSupplier endOfWork(Renewal lease) {
@@ -173,7 +179,7 @@ final class Lanes {
   private void giveBackLater(
       List<PoppedMessage> part, Renewal lease, CompletableFuture<Void> release) {
     var hold = worker.heldAcks.begin(lease);
-    delivery(part, hold::add).oneByOne(() -> true);
+    givenBack(part).forEach(hold::add);
     lease.judged(part);
     lease.settled(part.size());
     if (worker.isStopped()) {
@@ -198,7 +204,7 @@ final class Lanes {
     var slot = first.flatMap(_ -> SuspectSlot.OF_PROCESS.tryTake());
     if (slot.isEmpty()) {
       try (lease) {
-        handleAndAck(messages, () -> true);
+        ackNow(givenBack(messages));
       }
       first.ifPresent(_ -> SuspectSlot.OF_PROCESS.awaitRelease(worker.stop));
       return List.of();
@@ -206,7 +212,7 @@ final class Lanes {
     var parts = messages.stream().collect(Collectors.partitioningBy(first.get()::samePartition));
     worker.giveBack(worker.scheduler.takeWaiting());
     lease.judged(parts.get(false));
-    handleAndAck(parts.get(false), () -> true);
+    ackNow(givenBack(parts.get(false)));
     worker.scheduler.isolate(TimeUnit.SECONDS.toNanos(worker.settings.leaseSeconds()));
     // A long job ends its isolation early, so that a hung one does not stop the other threads.
     long seconds = WorkerParts.LONG_JOB_LEASES * worker.settings.leaseSeconds();
@@ -222,23 +228,25 @@ final class Lanes {
 
   private void workAlone(
       List<PoppedMessage> suspects, Renewal lease, CompletableFuture<Void> isolation) {
+    if (isolation.isDone()) { // All threads were in long jobs until the slot was released.
+      giveBack(suspects, lease);
+      return;
+    }
     LOG.warn(
         "job {} of queue {} runs alone, because it may have crashed a worker",
         suspects.getFirst().transactionId(),
         suspects.getFirst().queue());
     try (lease) {
       worker.ackSender.awaitIdle(TimeUnit.SECONDS.toNanos(worker.settings.leaseSeconds()));
-      handleAndAck(suspects, endOfWork(lease));
+      var verdicts = new ArrayList<HandlerVerdict>();
+      delivery(suspects, verdicts::add).oneByOne(endOfWork(lease));
+      ackNow(verdicts);
     } finally {
       isolation.complete(null);
     }
   }
 
-  private void handleAndAck(List<PoppedMessage> messages, BooleanSupplier givesBack) {
-    var verdicts = new ArrayList<HandlerVerdict>();
-    if (!messages.isEmpty()) {
-      delivery(messages, verdicts::add).oneByOne(givesBack);
-    }
+  private void ackNow(List<HandlerVerdict> verdicts) {
     var batch = HandlerVerdict.acksOf(worker.group(), verdicts);
     if (batch.size() > 0) {
       worker.acks.send(batch, false);

@@ -18,7 +18,6 @@ final class Poller {
   private final Hangup hangup = new Hangup();
   private final Backoff backoff;
   private long poppedNanos = System.nanoTime();
-  private volatile RuntimeException failure;
 
   Poller(WorkerParts worker, Lanes lanes) {
     this.worker = worker;
@@ -57,11 +56,6 @@ final class Poller {
     hangup.request();
   }
 
-  /** Why the last pop has failed; null if it has not. */
-  RuntimeException failure() {
-    return failure;
-  }
-
   private PopRequest nextPop() {
     long pauseMs = worker.withinLease(Math.min(PAUSE_MS_MAX, worker.client.pace.shortfallMs()));
     if (pauseMs > 0) {
@@ -86,10 +80,10 @@ final class Poller {
     }
     try {
       var popped = worker.client.pop(pop, hangup);
-      failure = null;
+      worker.pollFailure = null;
       return popped;
     } catch (RuntimeException e) {
-      failure = worker.isStopped() ? failure : e;
+      worker.pollFailure = worker.isStopped() ? worker.pollFailure : e;
       throw e;
     } finally {
       hangup.end();
@@ -111,7 +105,9 @@ final class Poller {
       if (!result.repeated()) {
         acks.check(result.acked());
       }
-      failure = result.popRefused().isEmpty() ? null : failure;
+      if (result.popRefused().isEmpty()) {
+        worker.pollFailure = null;
+      }
       return result.popped();
     }
     if (thrown != null && !worker.isStopped()) {

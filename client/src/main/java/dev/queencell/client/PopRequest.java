@@ -121,7 +121,7 @@ public final class PopRequest {
     return number("batch", 1);
   }
 
-  /** With this many messages it is full, since each partition may have only one. */
+  /** A response of this size suggests that more jobs wait, though each partition had only one. */
   int fullSize() {
     return Math.min(batchSize(), number("partitions", 1));
   }

@@ -31,6 +31,10 @@ final class WorkerParts {
   final AckSender ackSender;
   final HeldAcks heldAcks;
   final ScheduledThreadPoolExecutor timers;
+
+  /** Why the last pop has failed; null if it has not. */
+  volatile RuntimeException pollFailure;
+
   private final AtomicBoolean hasWarnedOfSpan = new AtomicBoolean();
 
   WorkerParts(

@@ -160,6 +160,7 @@ class ConsumerIT {
           pushNumbers(1);
           Await.until("the ack is durable", () -> queen.depth("q", "").pending() == 0);
         }
+        Await.until("the last pop has left", () -> way.count(" /api/v1/pop/") > count);
       }
       // On a busy machine an ack may leave before its pop does.
       long alone = way.count("POST /api/v1/ack");

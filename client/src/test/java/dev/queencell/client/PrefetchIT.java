@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -88,14 +90,24 @@ class PrefetchIT {
     assertEquals(0, way.count("wait=false"));
   }
 
+  /** Whether the response that has brought a job also has the job after it. */
+  private static boolean holdsNext(PoppedMessage job) {
+    return new String(job.payloadBuffer(), UTF_8)
+        .contains("\"offset\":%d}".formatted(job.offset() + 1));
+  }
+
   @Test
   void theJobsBehindALongOneGoBackAsIfTheyHadNotBeenDelivered() {
     send(2_000, _ -> null);
     var mayEnd = new Semaphore(0);
+    var longJobs = new AtomicInteger();
     Message.Handler<Integer> handler =
         job -> {
           ran.add(job);
-          mayEnd.acquire(ran.size() == 1_000 ? 1 : 0);
+          if (longJobs.get() == 0 && ran.size() >= 1_000 && holdsNext(job.popped())) {
+            longJobs.incrementAndGet();
+            mayEnd.acquire();
+          }
         };
     try (var _ = queen.work(SETTINGS, Integer.class, handler)) {
       try {
@@ -103,7 +115,7 @@ class PrefetchIT {
         Await.value(
             "the others are acked or back",
             () -> queen.depth("q", "g"),
-            depth -> depth.processing() == 1 && depth.pending() == 1_001);
+            depth -> depth.processing() == 1 && depth.pending() == 2_001 - ran.size());
       } finally {
         mayEnd.release();
       }

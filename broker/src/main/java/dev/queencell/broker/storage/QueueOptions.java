@@ -16,7 +16,8 @@ import tools.jackson.databind.node.ObjectNode;
  * broker records about the queue.
  *
  * @param chosenDelivery the mode that a delayed job or an option has chosen for all groups, which
- *     applies while none is declared; null if each group has its own. In {@code Group.options()} it is that group's mode
+ *     applies while none is declared; null if each group has its own. In {@code Group.options()} it
+ *     is that group's mode
  * @param hasFormerRetries release 1.0 or an earlier one stored its options, and no call has reset
  *     its retries since
  * @param delaysMessages some message of the queue has had a delay of its own

@@ -32,7 +32,8 @@ class CursorCheckTest extends PagingFixture {
 
     var failure =
         assertThrows(
-            AssertionError.class, () -> writer().cursorWrites.close(new Commit(), 0, false, _ -> {}));
+            AssertionError.class,
+            () -> writer().cursorWrites.close(new Commit(), 0, false, _ -> {}));
 
     writer().cursors.move(cursor, 2, Seek.TO_THE_END);
     assertTrue(failure.getMessage().contains(fault), failure.getMessage());

@@ -133,7 +133,9 @@ final class PopResponse {
       }
     }
     out.raw(']');
+    // The next pop by namespace may get the jobs of a queue that allows no prefetching.
     if (result.leaseId() != null
+        && !queue.isEmpty()
         && result.claims().stream().allMatch(PopResult.Claim::allowsPrefetch)) {
       out.field("prefetch").bool(true);
     }
