@@ -80,12 +80,12 @@ class Connections:
                 on_headers()
                 return Response(response.status, response.headers, await response.read())
         except (aiohttp.ClientError, OSError) as cause:
-            # The `repr` of some of these errors holds the API key.
             text = f"no response from {self._url}: {type(cause).__name__}: {cause}"
             error = error_of(0, {"code": "connection_failed", "error": text})
             error.in_doubt = not isinstance(cause, NOT_SENT)
             error.temporary = "CERTIFICATE_VERIFY_FAILED" not in text
-            raise error from cause
+        # Error trackers upload the variables of a cause's frames, and those of aiohttp hold the API key.
+        raise error
 
     def _open(self) -> aiohttp.ClientSession:
         if self._session is None:

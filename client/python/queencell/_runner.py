@@ -21,11 +21,18 @@ async def work(client: Calls, queue: str, handler: Handler, options: WorkOptions
         worker = Worker(client.transport, queue, handler, {**options, "stop": stop})
         running = asyncio.wrap_future(_io_loop.submit(worker.run()))
         client.workers.add(worker)
+
+        def begin_to_stop() -> None:
+            if worker in client.workers:
+                client.workers.remove(worker)
+                if not running.done():
+                    _io_loop.submit(worker.stop())
+
         try:
             while not running.done() and not stop.is_set():
                 await asyncio.wait([running], timeout=STOP_CHECK_SECONDS)
+            begin_to_stop()
+            await asyncio.wait([running])  # A cancellation during the stop must not cut it short either.
         finally:
-            client.workers.remove(worker)
-            if not running.done():
-                _io_loop.submit(worker.stop())
+            begin_to_stop()
             await asyncio.shield(running)

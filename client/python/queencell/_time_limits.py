@@ -25,8 +25,9 @@ async def watch(handlers: Handlers, timeout_seconds: float | None, long_job_seco
         for each in exceeded - known:
             if timeout_seconds:
                 error = TimeoutError(f"the job exceeded its time limit of {limit:g} s")
+                is_dead = each.job.last_attempt and not (each.committed or each.job.lease_lost.is_set())
                 if handlers.give_up(each, error):
-                    log_failure(each.job, error, each.job.last_attempt)
+                    log_failure(each.job, error, is_dead)
             else:
                 text = "job %s of queue %s is still running after %d s; timeout_seconds sets a time limit"
                 log.warning(text, each.job.transaction_id, each.job.queue, limit)

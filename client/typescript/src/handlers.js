@@ -186,7 +186,7 @@ class Handlers {
       this.#transport.warn(`${delivery} failed`, thrown);
       return givenBack(delivery);
     }
-    const error = refusal && isCausedBy(refusal, thrown) ? incurable(refusal) : thrown;
+    const error = refusal && thrown === refusal ? incurable(refusal) : thrown;
     logFailure(this.#transport.logger, job, error);
     return failed(delivery, error);
   }

@@ -89,6 +89,7 @@ class Connections(unittest.TestCase):
                 queen.request("POST", "push")
             self.assertEqual(raised.exception.in_doubt, in_doubt)
             self.assertNotRegex(str(raised.exception), f"secret|{TENANT.key}")
+            self.assertEqual((raised.exception.__cause__, raised.exception.__context__), (None, None))
 
     def test_certificates_come_from_the_environment_or_else_from_certifi(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())

@@ -137,6 +137,29 @@ class Work(unittest.TestCase):
             self.assertEqual(sum("becomes a dead letter" in line for line in logs.output), 1)
         self.assertEqual(len(self.tenant.call("dlq?queue=jobs")["messages"]), 3)
 
+    def test_a_cancellation_during_a_stop_waits_for_the_running_job(self):
+        async def main():
+            began, stop, ended = asyncio.Event(), threading.Event(), []
+
+            async def handle(job):
+                began.set()
+                while not job.stopping.is_set():
+                    await asyncio.sleep(0.05)
+                await asyncio.sleep(1)  # The worker's task notices the stop.
+                worker.cancel()
+                await asyncio.sleep(0.1)
+                ended.append(worker.done())
+
+            async with AsyncQueen(self.relay.url, self.tenant.key) as queen:
+                worker = asyncio.create_task(queen.work("jobs", handle, stop=stop))
+                await began.wait()
+                stop.set()
+                await asyncio.wait([worker])
+                self.assertEqual((ended, worker.cancelled()), ([False], True))
+
+        self.tenant.push("a")
+        asyncio.run(main())
+
     def test_a_complete_that_no_retry_can_cure_fails_once_unless_it_is_caught(self):
         def handle(job):
             try:
