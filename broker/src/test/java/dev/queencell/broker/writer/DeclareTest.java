@@ -104,6 +104,15 @@ class DeclareTest {
     assertEquals(List.of("retryLimit"), declare(Declarer.PARTNER, name, "'retryLimit':6"));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"retryLimit", "delivery"})
+  void aDeclarationUnsetsNoOptionOfAnAdmin(String option) {
+    queue.configure("'delivery':'span','retryLimit':3");
+
+    var unsetting = "'%s':null".formatted(option);
+    assertEquals(List.of(option), declare(Declarer.PARTNER, "shop.orders", unsetting));
+  }
+
   @Test
   void anAdminsChoiceStaysEvenIfItIsTheDefault() {
     queue.configure("'retryLimit':3");

@@ -83,6 +83,17 @@ public final class DeclareRules {
     return Stream.concat(differing(before, after).stream(), forJobs.stream()).distinct().toList();
   }
 
+  /**
+   * The options that a declaration unsets. Even if no value in force changes, the queue would then
+   * look as if nobody had chosen them, and the next declaration could set any.
+   */
+  public static List<String> unset(QueueOptions before, QueueOptions after) {
+    JsonNode stored = Json.mapper().valueToTree(after);
+    return differingAsStored(before, after).stream()
+        .filter(name -> stored.get(name).isNull() || "".equals(stored.get(name).stringValue(null)))
+        .toList();
+  }
+
   /** Neither a declaration nor a choice of "span" has settled the queue's mode. */
   public static boolean isModeOpen(QueueOptions options) {
     return !options.declaresDelivery()

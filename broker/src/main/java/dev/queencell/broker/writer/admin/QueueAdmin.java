@@ -88,6 +88,9 @@ public record QueueAdmin(
     var before = optionsOf(tenant, sent.queue());
     var after = applied(sent, before, queue);
     var differing = new ArrayList<>(DeclareRules.changed(declarer, before, after));
+    if (differing.isEmpty()) {
+      differing.addAll(DeclareRules.unset(before, after));
+    }
     differing.addAll(
         queue == null
             ? differingLabels("", "", sent)
