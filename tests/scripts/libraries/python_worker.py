@@ -143,8 +143,7 @@ class Work(unittest.TestCase):
 
             async def handle(job):
                 began.set()
-                while not job.stopping.is_set():
-                    await asyncio.sleep(0.05)
+                await asyncio.to_thread(job.stopping.wait)
                 await asyncio.sleep(1)  # The worker's task notices the stop.
                 worker.cancel()
                 await asyncio.sleep(0.1)

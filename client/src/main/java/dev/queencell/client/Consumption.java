@@ -170,7 +170,7 @@ public final class Consumption implements AutoCloseable {
   private final CountDownLatch working;
   private final AtomicBoolean keptAlive = new AtomicBoolean();
 
-  Consumption(QueenClient client, Settings settings, Handler handler, boolean oneByOne) {
+  Consumption(QueenClient client, Settings settings, Delivery.Handler handler, boolean oneByOne) {
     worker = new WorkerParts(client, settings, handler, oneByOne);
     var lanes = new Lanes(worker, oneByOne);
     pollers = Stream.generate(() -> new Poller(worker, lanes)).limit(worker.pollers).toList();

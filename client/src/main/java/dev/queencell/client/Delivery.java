@@ -24,9 +24,14 @@ final class Delivery {
     @Serial private static final long serialVersionUID = 1;
   }
 
+  /** The program's handler, or a wrapper around it. */
+  interface Handler {
+    void handle(List<PoppedMessage> messages) throws Exception;
+  }
+
   private final List<PoppedMessage> messages;
   private final boolean leased;
-  private final Consumption.Handler handler;
+  private final Handler handler;
   private final Consumer<RuntimeException> onFailure;
   private final Consumer<HandlerVerdict> verdicts;
 
@@ -38,7 +43,7 @@ final class Delivery {
 
   Delivery(
       List<PoppedMessage> messages,
-      Consumption.Handler handler,
+      Handler handler,
       Consumer<RuntimeException> onFailure,
       Consumer<HandlerVerdict> verdicts) {
     this.messages = messages;

@@ -10,7 +10,7 @@ final class Drain {
 
   private Drain() {}
 
-  static void run(QueenClient client, Consumption.Settings settings, Consumption.Handler handler) {
+  static void run(QueenClient client, Consumption.Settings settings, Delivery.Handler handler) {
     var pop =
         settings
             .request()

@@ -27,7 +27,7 @@ interface Instrumentation {
     return Send.UNWATCHED;
   }
 
-  default void handle(String group, List<PoppedMessage> messages, Consumption.Handler handler)
+  default void handle(String group, List<PoppedMessage> messages, Delivery.Handler handler)
       throws Exception {
     handler.handle(messages);
   }

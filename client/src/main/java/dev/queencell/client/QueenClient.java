@@ -694,8 +694,9 @@ public final class QueenClient implements Sender, JobStates {
     return one -> handler.handle(new Message<>(one.getFirst().decode(codec), one.getFirst()));
   }
 
-  private Consumption.Handler watched(Consumption.Settings settings, Consumption.Handler handler) {
-    return messages -> instrumentation.handle(settings.request().groupName(), messages, handler);
+  private Delivery.Handler watched(Consumption.Settings settings, Consumption.Handler handler) {
+    var group = settings.request().groupName();
+    return messages -> instrumentation.handle(group, messages, handler::handle);
   }
 
   /** Runs a send, which gets the trace context as headers. */

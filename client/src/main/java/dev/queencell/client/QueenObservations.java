@@ -42,7 +42,7 @@ public final class QueenObservations {
 
     /** A batch continues the trace of its first message, since a span has one parent. */
     @Override
-    public void handle(String group, List<PoppedMessage> messages, Consumption.Handler handler)
+    public void handle(String group, List<PoppedMessage> messages, Delivery.Handler handler)
         throws Exception {
       var first = messages.getFirst();
       var context = new ReceiverContext<Map<String, String>>(Map::get, Kind.CONSUMER);

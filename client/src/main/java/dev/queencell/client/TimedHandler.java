@@ -18,15 +18,15 @@ import org.slf4j.LoggerFactory;
  * limit. With a limit each call has a thread of its own, so that the loop can fail the job of a
  * handler that ignores its interrupt. Thread-safe.
  */
-final class TimedHandler implements Consumption.Handler {
-  private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
+final class TimedHandler implements Delivery.Handler {
+  private static final Logger LOG = LoggerFactory.getLogger("dev.queencell.client.Consumption");
 
   /** A handler that takes longer to heed its interrupt is overdue. */
   private static final Duration INTERRUPT_TIME = Duration.ofSeconds(1);
 
   final OverdueCalls overdue;
 
-  private final Consumption.Handler handler;
+  private final Delivery.Handler handler;
   private final Duration limit;
   private final LongConsumer onEnd;
 
@@ -41,7 +41,7 @@ final class TimedHandler implements Consumption.Handler {
    * @param limit null for none
    * @param onEnd gets the nanoseconds that each call has taken
    */
-  TimedHandler(Consumption.Handler handler, Duration limit, int maxOverdue, LongConsumer onEnd) {
+  TimedHandler(Delivery.Handler handler, Duration limit, int maxOverdue, LongConsumer onEnd) {
     this.handler = handler;
     this.limit = limit;
     this.overdue = new OverdueCalls(maxOverdue);

@@ -38,10 +38,7 @@ final class WorkerParts {
   private final AtomicBoolean hasWarnedOfSpan = new AtomicBoolean();
 
   WorkerParts(
-      QueenClient client,
-      Consumption.Settings settings,
-      Consumption.Handler calls,
-      boolean oneByOne) {
+      QueenClient client, Consumption.Settings settings, Delivery.Handler calls, boolean oneByOne) {
     this.client = client;
     this.settings = settings;
     int threads = settings.threads();

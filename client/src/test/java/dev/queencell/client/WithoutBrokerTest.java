@@ -80,7 +80,7 @@ class WithoutBrokerTest {
   void aLongJobIsLoggedOnce() throws Exception {
     var own = new CompletableFuture<TimedHandler>();
     try (var log = new LibraryLog()) {
-      Consumption.Handler job =
+      Delivery.Handler job =
           _ -> {
             own.get().logLongCalls(3_600);
             assertEquals(0, log.count("without a time limit"));
