@@ -30,7 +30,8 @@ class ConsoleStateIT extends ConsoleFixture {
       shell.environment().put("KEY", key);
       assertEquals(0, shell.start().waitFor());
       page.reload();
-      assertThat(row("")).hasCount(1);
+      // A pop would fix a group's mode, so that screen's command only looks.
+      assertThat(screen.equals("groups") ? page.locator(".empty pre") : row("")).hasCount(1);
       if (screen.equals("streams") || screen.equals("ephemeral")) {
         look(screen);
       }
