@@ -126,8 +126,8 @@ class LeaseLogTest {
     if (deletesQueue) {
       simulation.engine().deleteQueue(queue.tenant(), queue.name());
     } else {
-      new GroupCalls(simulation.engine().calls())
-          .delete(queue.tenant(), PopRequest.QUEUE_MODE, queue.name(), true);
+      var groups = new GroupCalls(simulation.engine().calls());
+      groups.delete(queue.tenant(), /* name= */ PopRequest.QUEUE_MODE, queue.name(), true);
     }
     simulation.kill();
     assertStored(0, 0);
