@@ -18,7 +18,7 @@ import table
 type Point = dict[str, Any]
 
 TENANTS = 4
-# A worker takes one job for each idle thread, so with few threads it falls behind the senders.
+# Enough threads that the workers never fall behind the senders.
 HANDLERS = 256
 DEFAULT_DEDUP_WINDOW_S = 3600
 
