@@ -22,8 +22,8 @@ final class IncidentMails {
       text.append("The console lists %d more.\n\n".formatted(count - incidents.size()));
     }
     text.append(
-        "Open incidents are repeated once a day. An admin can mute a queue or turn these emails off"
-            + " in the console, under Incidents.");
+        "You get a daily reminder of open incidents. An admin can mute a queue or turn these"
+            + " emails off in the console, under Incidents.");
     var more = count > 1 ? ", and %d more".formatted(count - 1) : "";
     var prefix = incidents.get(0).path("notified").asBoolean(false) ? ": reminder: " : ": ";
     return new Mail(tenant + prefix + headline(incidents.get(0)) + more, text.toString());
@@ -45,7 +45,8 @@ final class IncidentMails {
     long count = incident.get("count").longValue();
     var since = Instant.parse(incident.get("since").asString()).truncatedTo(ChronoUnit.SECONDS);
     if (isOfTarget(incident)) {
-      return ("The target of the queue %s %s: %s. The queue's screen has the last error.\n"
+      return ("The target (webhook) of the queue %s %s: %s."
+              + " The queue's page in the console shows the last error.\n"
               + "Waiting messages: %d, since %s.")
           .formatted(queue, state(incident), whyTargetFails(incident), count, since);
     }
@@ -80,13 +81,13 @@ final class IncidentMails {
   private static String whyTargetFails(JsonNode incident) {
     return switch (incident.path("cause").asString("")) {
       case "unsent" -> "the cell can't connect to it";
-      case "no_consent" -> "it does not answer the challenge";
-      case "busy" -> "it keeps asking the cell to wait";
+      case "no_consent" -> "it does not pass the verification challenge";
+      case "busy" -> "it keeps throttling the calls";
       case "gone" -> "it has responded with 410";
       case "gateway" -> "it responds with 502, 503 or 504";
-      case "unreadable" -> "the cell can't decrypt its secrets, so set it again";
+      case "unreadable" -> "the cell can't decrypt its secrets, so you must set the target again";
       case "restored" -> "its cluster was restored from a backup";
-      default -> "its calls do not succeed";
+      default -> "calls to it do not succeed";
     };
   }
 

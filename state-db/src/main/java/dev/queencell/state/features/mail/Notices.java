@@ -143,7 +143,7 @@ final class Notices {
       default ->
           new Mail(
               name + " is blocked from pushing",
-              "The operator has blocked the pushes of %s. Consumers still work.%s"
+              "The operator has blocked pushes for %s. Consumers still work.%s"
                   .formatted(subject, reason));
     };
   }
@@ -159,7 +159,7 @@ final class Notices {
     return new Mail(
         "%s will be closed on %s".formatted(name, day),
         idle
-            + "On %s (UTC) it will be suspended, and %d days later deleted with its queues, messages and API keys.\n"
+            + "On %s (UTC) it will be suspended. After %d more days it will be deleted with its queues, messages and API keys.\n"
                 .formatted(day, Closings.DAYS)
             + "To keep it, use one of its keys before that day, or open its queues in the"
             + " console.");
@@ -172,7 +172,7 @@ final class Notices {
     var remedy =
         payload.path("to_operator").asBoolean(false)
             ? "run: tools/tenant.sh reopen " + payload.path("slug").asString("")
-            : "an admin signs in to the console and chooses \"Reopen the tenant\". The operator can"
+            : "an admin must sign in to the console and choose \"Reopen the tenant\". The operator can"
                 + " do that too."
                 + (dormant ? " Any request with one of its API keys also reopens it." : "");
     return new Mail(
