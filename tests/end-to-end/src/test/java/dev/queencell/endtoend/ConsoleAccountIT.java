@@ -129,7 +129,7 @@ class ConsoleAccountIT extends ConsoleFixture {
     field("Name").fill("partner");
     field("Access").selectOption("Named queues");
     field("Send to these queues").fill("orders, invoices");
-    sees("“orders, invoices” is the name of one queue");
+    sees("“orders, invoices” is treated as one queue name");
     field("Send to these queues").fill("orders.*\n<i>both</i>");
     field("Receive from these queues").fill("<i>both</i>\n");
     look("key-for-queues");

@@ -98,7 +98,7 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     open(ADMIN, "dead-letters?queue=mails&group=workers");
     press("Replay 4");
     sees("Other groups have dead letters in mails: audit");
-    sees("runs them again too, and keeps");
+    sees("also processes them again. It keeps");
   }
 
   @Test

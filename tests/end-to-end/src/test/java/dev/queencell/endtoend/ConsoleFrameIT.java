@@ -155,7 +155,7 @@ class ConsoleFrameIT extends ConsoleFixture {
 
     cell.control("PUT", "/clusters/" + id + "/overrides", Map.of("max_retained_bytes", 100));
     page.reload();
-    assertThat(banner).containsText("Pushes resume at 90 B, 90% of the quota");
+    assertThat(banner).containsText("Pushes resume when usage falls to 90 B (90% of the quota)");
   }
 
   @Test

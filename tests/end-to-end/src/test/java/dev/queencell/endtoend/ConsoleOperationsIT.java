@@ -112,9 +112,9 @@ class ConsoleOperationsIT extends ConsoleFixture {
     assertThat(page.locator(".strip:has-text('%s has used')".formatted(cluster.slug())))
         .containsText(quota);
     open(OPERATOR, "tenant?tenant=acme&of=" + cluster.slug());
-    var strip = page.locator(".strip:has-text('Pushes of %s are')".formatted(cluster.slug()));
+    var strip = page.locator(".strip:has-text('Pushes to %s are')".formatted(cluster.slug()));
     assertThat(strip).containsText(quota);
-    var enough = strip.textContent().replaceFirst("(?s).*with a quota of (.*)\\..*", "$1");
+    var enough = strip.textContent().replaceFirst("(?s).*the quota is raised to (.*)\\..*", "$1");
     override("Stored data", "Stored data, bytes", enough);
     sees("Stored data in force: " + enough);
     Await.until("the block has ended", () -> overview().get("push_block").isNull());

@@ -159,12 +159,12 @@ class ConsoleOperatorIT extends ConsoleFixture {
     try {
       Files.writeString(running, "{\"timeout_seconds\":{\"pg\":60}," + needs);
       open(OPERATOR, "cell");
-      sees("Recovery needs a new backup");
+      sees("Point-in-time recovery needs a new backup");
       Files.setLastModifiedTime(
           Files.createFile(archived), FileTime.from(Instant.parse("2020-06-15T12:00:00Z")));
       Files.writeString(home.resolve("conf/archive.unit.backup.json"), "{" + needs);
       sees("could be recovered up to 2020-06-1");
-      sees("The archive is behind the cell");
+      sees("WAL archiving is lagging");
     } finally {
       Files.delete(running);
     }

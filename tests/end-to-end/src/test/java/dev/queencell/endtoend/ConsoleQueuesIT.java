@@ -109,7 +109,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     sees("workers: In flight");
 
     press("Reset offsets");
-    sees("earlier jobs that wait or are in flight stay");
+    sees("earlier jobs that are waiting or in flight remain");
     field("Reset offset to time").fill("2100-01-01T00:00");
     press("Reset offsets");
     assertThat(error()).containsText("in the future");
@@ -341,7 +341,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     sees("0 finished messages would run again");
     cluster.ack("billing", cluster.pop("orders", "billing"), "completed", null);
     sees("3 finished messages would run again");
-    sees("With subscriptionMode=new at the end, so 0 waiting messages would be skipped");
+    sees("With subscriptionMode=new, it starts at the end, so 0 waiting messages would be skipped");
     sees("Its consumers are active");
     look("delete-group");
     press("Delete");

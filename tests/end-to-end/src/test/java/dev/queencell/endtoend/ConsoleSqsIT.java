@@ -111,7 +111,7 @@ class ConsoleSqsIT extends ConsoleFixture {
     sqs.sqs("SetQueueAttributes", "{'QueueUrl':'inv','Attributes':{'RedrivePolicy':''}}").ok();
     open(ADMIN, "dead-letters");
     sees("1 dead letter in inv-dlq");
-    sees("name it in a redrive policy again");
+    sees("make it the dead-letter queue of a redrive policy again");
     assertThat(row("invoice")).hasCount(1);
     assertThat(page.getByText("The progress of redrives is unknown")).hasCount(0);
   }

@@ -98,7 +98,7 @@ class ConsoleTargetsIT extends ConsoleFixture {
       }
       look("cell-with-targets-off");
       open(ADMIN, TAB);
-      sees("The cell calls no targets, so 127.0.0.1 gets no messages");
+      sees("Targets (webhooks) are switched off, so 127.0.0.1 gets no messages");
       page.navigate("about:blank");
     } finally {
       cell.processes.restartProxy(ConsoleCell.proxySettings("trusted"));
@@ -113,14 +113,14 @@ class ConsoleTargetsIT extends ConsoleFixture {
     field("URL").fill(url() + "?token=hidden");
     field("Headers").fill("X-Token: a:b");
     var made = field("Signing secret").inputValue();
-    sees("gets the delivery mode jobs");
-    sees("the retry limit becomes 12");
+    sees("uses the delivery mode jobs");
+    sees("the retry limit is 12");
     look("target-form");
     confirm("Save");
 
     sendTest();
     sees("The test message has not been delivered");
-    sees("A 401 usually means another secret");
+    sees("A 401 usually means that the secrets differ");
     assertThat(front()).not().containsText("hidden");
     look("target-refused");
     secret = made;
@@ -259,11 +259,11 @@ class ConsoleTargetsIT extends ConsoleFixture {
     assertThat(row("mails")).containsText("127.0.0.1");
     press("Turn targets off");
     confirm("Save");
-    sees("Targets are off for this cluster");
+    sees("Targets (webhooks) are off for this cluster");
     look("tenant-targets");
 
     open(ADMIN, TAB);
-    sees("Targets are switched off for this cluster");
+    sees("Targets (webhooks) are switched off for this cluster");
     assertThat(button("Send a test message")).hasCount(0);
   }
 }

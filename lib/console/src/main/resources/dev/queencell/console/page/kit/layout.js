@@ -45,7 +45,7 @@ export const Empty = ({ title, command, children }) => html`
     ${
       command?.includes("$KEY") &&
       html`
-      <small class="quiet">Set KEY to an API key of this cluster. Admins create one under API keys.</small>`
+      <small class="quiet">Set KEY to an API key of this cluster. An admin can create one on the page “API keys”.</small>`
     }
   </div>`;
 

@@ -54,7 +54,7 @@ const COLUMNS = [
 /** @param {Account[]} users */
 const table = (users) => html`
   <${Table} label="Accounts" columns=${COLUMNS} rows=${users} id=${(/** @type {Account} */ row) => row.user_id}
-    empty=${html`<${Empty} title="No accounts">Invite a user under Members.<//>`} />`;
+    empty=${html`<${Empty} title="No accounts">Invite a user on the tab “Members”.<//>`} />`;
 
 /** @param {{ cluster: { tenant_slug: string } }} tab */
 export function Accounts({ cluster: { tenant_slug } }) {

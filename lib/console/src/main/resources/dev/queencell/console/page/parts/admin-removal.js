@@ -21,7 +21,7 @@ export function EndingInvitations({ path, email }) {
   return (
     ending.length > 0 &&
     html`
-    <${Strip} tone="warn" title="The invitations by ${email} end with the role admin">
+    <${Strip} tone="warn" title="The invitations sent by ${email} are cancelled if this user stops being an admin">
       Another admin must invite these people again: ${ending.map((invitation) => invitation.email).join(", ")}.
     <//>`
   );
@@ -49,7 +49,7 @@ export function showRemoval({ revoked_passwords = [], keys = [] }, email) {
   if (revoked_passwords.length + keys.length === 0) return false;
   const accounts = html`<${Strip} tone="warn" title="These members need a reset link">${revoked_passwords.join(", ")}<//>`;
   const liveKeys = html`
-    <p>The user may have copies of these API keys, which still work. Rotate or revoke them under API keys.</p>
+    <p>The user may have copies of these API keys, which still work. Rotate or revoke them on the page “API keys”.</p>
     <${Table} label="API keys" columns=${COLUMNS} rows=${keys} />`;
   openDialog(html`
     <${Dialog} title="${email} is no longer an admin">

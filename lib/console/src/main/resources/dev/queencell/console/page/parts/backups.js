@@ -15,14 +15,14 @@ export function LastBackup(cell) {
   if (age == null) {
     return html`
       <${Strip} tone="warn" title="Cell ${slug} has never been backed up">
-        No backup is recorded. <code>vm-cell.sh backup DIR</code> takes one.
+        No backup is recorded. To take one, run <code>vm-cell.sh backup DIR</code>.
       <//>`;
   }
   const title = `The last backup of cell ${slug} was taken ${duration(age)} ago`;
   if (!needsBackup(cell)) return html`<p class="quiet">${title}.</p>`;
   return html`
     <${Strip} tone="warn" title=${title}>
-      <code>vm-cell.sh backup DIR</code> takes one, or shows why it fails.
+      To take a new one, run <code>vm-cell.sh backup DIR</code>. If the backup fails, the command shows why.
     <//>`;
 }
 
@@ -31,8 +31,8 @@ export function LastBackup(cell) {
 /** @type {Record<string, string>} */
 const WHY_NEW_BACKUP = {
   needs_first_backup: "The archive has no base backup yet.",
-  secrets_changed: "A secret or a key has changed since the last one.",
-  wal_given_up: "The cell has given up WAL that its archive did not take.",
+  secrets_changed: "A secret or a key has changed since the last backup.",
+  wal_given_up: "The cell has discarded WAL that it could not archive.",
 };
 
 export function Recovery() {
@@ -42,14 +42,14 @@ export function Recovery() {
   if (data.state === "switched_off") {
     return html`
       <${Strip} tone="warn" title="WAL archiving is off">
-        The cell was restored, rolled back or copied. <code>vm-cell.sh up --archive DIR</code> switches it on.
+        The cell was restored, rolled back or copied. To turn archiving on, run <code>vm-cell.sh up --archive DIR</code>.
       <//>`;
   }
   if (data.state !== "recoverable") {
     return html`
-      <${Strip} tone=${data.state === "wal_given_up" ? "bad" : "warn"} title="Recovery needs a new backup">
+      <${Strip} tone=${data.state === "wal_given_up" ? "bad" : "warn"} title="Point-in-time recovery needs a new backup">
         ${WHY_NEW_BACKUP[data.state]}${" "}
-        <code>vm-cell.sh backup DIR</code> takes one.
+        To take a new backup, run <code>vm-cell.sh backup DIR</code>.
       <//>`;
   }
   const subject = data.servers.length === 1 ? `The server ${data.servers[0]}` : "The cell";
@@ -57,7 +57,7 @@ export function Recovery() {
   if (!data.late) return html`<p class="quiet">${title}.</p>`;
   return html`
     <${Strip} tone="bad" title=${title}>
-      The archive is behind the cell. <code>vm-cell.sh status</code> shows why.
+      WAL archiving is lagging. To see why, run <code>vm-cell.sh status</code>.
     <//>`;
 }
 

@@ -66,7 +66,7 @@ export const Dormant = ({ of }) =>
   of &&
   html`
     <${Strip} tone="warn" title="This tenant is dormant">
-      ${removalText(of.removal_at)} Any use of an API key counts as activity, and so does a member's look at the queues in the console.
+      ${removalText(of.removal_at)} Any use of an API key counts as activity, and so does a member viewing the queues in the console.
     <//>`;
 
 /** @param {{ message: string }} refusal */

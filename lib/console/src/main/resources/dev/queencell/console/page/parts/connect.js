@@ -98,7 +98,7 @@ function TargetsHint() {
   if (!proxy.data?.targets) return null;
   return html`
     <p class="quiet">
-      To run no worker, give the queue <a href="/console/docs?page=targets" target="_blank">a target</a>:
+      Instead of running a worker, you can give the queue <a href="/console/docs?page=targets" target="_blank">a target</a> (a webhook):
       the cell then sends each job to a URL of your application.
     </p>`;
 }
@@ -114,7 +114,7 @@ function FirstProgram({ client: { steps, page } }) {
     <${Loaded} from=${useLibraries()}>${show}<//>
     <p class="quiet">
       First export an API key of this cluster as <code>QUEEN_KEY</code>; ${keys}.
-      ${" "}<a href="/console/docs?page=${page}" target="_blank">The manual</a> continues from here.
+      ${" "}<a href="/console/docs?page=${page}" target="_blank">The manual</a> has the next steps.
     </p>`;
 }
 

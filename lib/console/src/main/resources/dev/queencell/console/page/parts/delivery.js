@@ -9,7 +9,7 @@ export const DELIVERIES = [
   ["jobs", "jobs: in order only within a named partition"],
   ["shared", "shared: unordered jobs"],
   ["ordered", "ordered: FIFO jobs"],
-  ["span", "span: ordered stream"],
+  ["span", "span: ordered log, with cumulative acks"],
 ];
 
 /** The choices for a queue that no group has popped. */
@@ -25,7 +25,8 @@ export const isWorkQueue = ({ delivery }) => Boolean(delivery) && delivery !== "
  * The delivery mode of a group, in words.
  * @param {{ delivery?: string }} group
  */
-export const modeOf = ({ delivery = "span" }) => `${delivery} delivery`;
+export const modeOf = ({ delivery = "span" }) =>
+  delivery === "span" ? "span delivery (cumulative acks)" : `${delivery} delivery`;
 
 /**
  * Whether the group's head, while it is held, failing or delayed, keeps the rest of its partition waiting.

@@ -17,7 +17,7 @@ export function ExpiryWhilePaused({ options, backlogAge }) {
   return html`
     <${Strip} tone="warn" title="Messages expire while pops are paused">
       This queue discards a message that has waited for ${duration(life)}.${" "}
-      ${backlogAge ? `The oldest has ${duration(Math.max(0, life - backlogAge))} left.` : ""}
+      ${backlogAge ? `The oldest message expires in ${duration(Math.max(0, life - backlogAge))}.` : ""}
     <//>`;
 }
 
@@ -26,5 +26,5 @@ export const ExpiryAfterReset = ({ options: { ttl } }) =>
   ttl > 0 &&
   html`
     <${Strip} tone="warn" title="Expired messages are skipped">
-      This queue's time to live is ${duration(ttl)}. The group receives no message that has been due for longer.
+      This queue's time to live is ${duration(ttl)}. The group does not receive messages that have been due for longer than that.
     <//>`;

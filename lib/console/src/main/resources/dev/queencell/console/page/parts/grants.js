@@ -13,7 +13,7 @@ import { Field, Strip, html, useState } from "../kit.js";
  */
 
 const EXAMPLE = '[{"queue": "orders", "group": "billing", "ops": ["consume"]}]';
-const ONE_A_LINE = "One name a line. A name that ends in * is a prefix.";
+const ONE_A_LINE = "One name per line. A name that ends in * is a prefix.";
 
 /** @param {string} text */
 const namesIn = (text) => [...new Set(text.split("\n").map((line) => line.trim()))].filter(Boolean);
@@ -31,7 +31,7 @@ function QueueNames({ label, name }) {
     <${Field} label=${label} name=${name} rows="3" hint=${ONE_A_LINE} onInput=${follow} />
     ${
       list &&
-      html`<${Strip} tone="warn" title="“${list}” is the name of one queue">For several queues, write each name on its own line.<//>`
+      html`<${Strip} tone="warn" title="“${list}” is treated as one queue name">For several queues, write each name on its own line.<//>`
     }`;
 }
 
@@ -41,7 +41,7 @@ export const QueueFields = () => html`
 
 export const GrantsField = () => html`
   <${Field} label="Grants" name="grants" rows="8" required placeholder=${EXAMPLE}
-    hint="Each names a queue, timers or kv, and may narrow it by partition, group or key." />`;
+    hint="Each grant has one of the fields queue, timers or kv. You can restrict it further with partition, group or key." />`;
 
 /**
  * The grants that the values of `QueueFields` or `GrantsField` ask for.

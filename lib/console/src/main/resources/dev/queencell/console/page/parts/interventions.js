@@ -59,7 +59,7 @@ function SendToDeadLetters(place) {
         Other groups are not affected.
       </p>
       <p>
-        ${deadLetterQueue ? `The message moves to the dead-letter queue ${deadLetterQueue}, from which you can redrive it.` : `The message goes to the dead letters of ${group.queueName}${sqs ? ", which no SQS client sees" : ""}. You can replay it later.`}
+        ${deadLetterQueue ? `The message moves to the dead-letter queue ${deadLetterQueue}, from which you can redrive it.` : `The message goes to the dead letters of ${group.queueName}${sqs ? ", which SQS clients can't see" : ""}. You can replay it later.`}
       </p>
       ${head.workerId && html`<p>${leaseEffect}</p>`}
     <//>`;

@@ -37,7 +37,7 @@ async function change({ ns, key, version }, operation) {
   const fields = stringifyExact({ ns, key, ...operation }).slice(1);
   const { results } = await post("/api/v1/kv", `{"operations":[{"expect":${version},${fields}]}`);
   if (!results[0].applied)
-    throw new Error(`${key} has changed or is gone since it was loaded. Nothing was saved.`);
+    throw new Error(`${key} has changed or been removed since it was loaded. Nothing was saved.`);
 }
 
 /** @param {{ pair: Pair }} dialog */

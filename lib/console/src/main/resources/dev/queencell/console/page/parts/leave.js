@@ -37,9 +37,9 @@ export function CloseTenant() {
 
 const handOver = () => html`
   <${EndingInvitations} path="/api/console/members" email=${session.email} />
-  <p class="quiet">Members whose invitation or reset link you were shown will need a new reset link.</p>
+  <p class="quiet">If you were shown a member's invitation or reset link, that member will need a new reset link.</p>
   <p class="quiet">
-    Another admin must be able to sign in afterwards: hand over under Members first, or${" "}
+    Another admin must be able to sign in afterwards. First give someone the admin role on the page “Members”, or${" "}
     <${Opens} class="link" dialog=${CloseTenant}>close the whole tenant<//>.
   </p>`;
 

@@ -22,7 +22,7 @@ const ROLES = {
   viewer: "can view queues and messages",
   producer: "can view and push, and write timers and state",
   consumer: "can view, pop and acknowledge, and write timers and state",
-  admin: "full access, with API keys and members",
+  admin: "full access, including API keys and members",
 };
 
 /** The page's rights are those of the role that it was opened with. */

@@ -46,7 +46,7 @@ export function MoveState({ cluster }) {
   const show = ({ state, target, undone_because, last_error }) =>
     !["none", "done"].includes(state) &&
     html`
-    <${Strip} tone="warn" title="The move of ${cluster.slug} to ${target} is ${state}">
+    <${Strip} tone="warn" title="The move of ${cluster.slug} to ${target} is in the state “${state}”">
       ${undone_because} ${last_error}
     <//>`;
   return html`<${Loaded} from=${load}>${show}<//>`;

@@ -27,7 +27,7 @@ function textOf({ kind, payload, created_at }) {
     return closingText(/** @type {import("./closing.js").Closing} */ (payload));
   if (kind === "tenant_reopened") return `By ${payload.by} on ${when}.`;
   if (kind === "tenant_dormant") {
-    return `Idle for ${some(payload.idle_days, "day")} on ${when}. ${removalText(payload.removal_at)}`;
+    return `Idle for ${some(payload.idle_days, "day")} as of ${when}. ${removalText(payload.removal_at)}`;
   }
   if (kind === "cluster_storage_quota_blocked")
     return storageBlockText(payload.retained_bytes, payload.max_retained_bytes);

@@ -17,7 +17,7 @@ export const LIMITS = {
   max_message_groups: ["SQS FIFO message groups", count],
   max_open_messages: ["In-flight work-queue messages", count],
   max_schedules: ["Schedules", count],
-  max_target_calls: ["Concurrent calls of targets", count],
+  max_target_calls: ["Concurrent calls to targets (webhooks)", count],
   max_connections: ["Connections", count],
   max_bytes_per_sec: ["Data transfer per second", bytes, "bytes"],
   max_payload_bytes: ["Payload size", bytes, "bytes"],
@@ -42,7 +42,7 @@ export const FEATURES = {
   streams: "Streams",
   traces: "Traces",
   sqs: "SQS",
-  targets: "Targets",
+  targets: "Targets (webhooks)",
 };
 
 /** The terms of a plan are its limits and its features. */

@@ -39,7 +39,7 @@ async function push(message) {
   const { status, error } = await pushTyped(message);
   if (status === "queued") return `Queued: the message is stored in ${message.queue}.`;
   if (status === "buffered")
-    return "Buffered: the message is safe on the broker's disk, and reaches its queue later.";
+    return "Buffered: the message is stored on the broker's disk, and will be written to its queue later.";
   if (status === "duplicate")
     throw new Error(
       "Duplicate: the partition already has a message with this deduplication id. Nothing was stored.",

@@ -79,7 +79,7 @@ export function Purge({ queue, partition, sources }) {
   return html`
     <${Destroy} title="Purge ${place}" action="Purge" queue=${queue} onSubmit=${purge}>
       Every message of ${place} is deleted, consumed or not.${" "}
-      ${sources.length > 0 ? `They are the dead letters of ${sources.join(", ")}.` : "Settings, consumer groups and dead letters are kept."}
+      ${sources.length > 0 ? `These messages are the dead letters of ${sources.join(", ")}.` : "Settings, consumer groups and dead letters are kept."}
     <//>`;
 }
 
@@ -109,12 +109,12 @@ export function Delete({ queue, sources, hasTimers }) {
     n > 0 &&
     html`
     <${Field} type="checkbox" name="cancelsTimers" value=${true} label="Cancel its ${some(n, "timer")}"
-      hint="A timer that fires creates the queue again, without its settings. Schedules are cancelled in any case." />`;
+      hint="Otherwise, a timer that fires recreates the queue, without its settings. Schedules are always cancelled." />`;
   const inUse =
     sources.length > 0 &&
     html`
     <${Strip} tone="warn" title="This is the dead-letter queue of ${sources.join(", ")}">
-      Without it, their messages that run out of receives are delivered again until they expire.
+      If you delete it, messages that exceed their queue's maximum receive count are redelivered until they expire.
     <//>`;
   return html`
     <${Destroy} title="Delete ${queue}" action="Delete" queue=${queue} onSubmit=${remove}

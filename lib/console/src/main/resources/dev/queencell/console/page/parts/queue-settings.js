@@ -49,7 +49,7 @@ const OPTIONS = {
   Retention: [
     ["retentionEnabled", "Enable retention", false],
     ["retentionSeconds", "Retention period, seconds", 0],
-    ["completedRetentionSeconds", "Retention if completed, seconds", 0],
+    ["completedRetentionSeconds", "Retention after completion, seconds", 0],
     ["maxWaitTimeSeconds", "Maximum message age, seconds", 0],
     ["ttl", "Time to live once due, seconds", 0],
     ["emptyPartitionSeconds", "Empty partition timeout, seconds", 0],
@@ -107,12 +107,12 @@ const inWords = (value) => ({ true: "yes", false: "no", "": "none" })[value] ?? 
 /** The defaults that differ between queues. An emptied field returns to its default. */
 const VARYING_DEFAULTS = {
   delivery:
-    "chosen by each group's first pop. A work queue's mode changes once its groups have drained it",
+    "chosen by each group's first pop. You can change a work queue's mode once its groups have no backlog",
   retentionEnabled: "set by the plan",
   completedRetentionSeconds: "set by the plan",
-  retryLimit: "3; 10 in jobs and shared, 12 with a target",
-  retryDelay: "1000; 5000 with a target",
-  retryDelayMax: "60000; 3600000 with a target, 0 once retryDelay is set",
+  retryLimit: "3, or 10 in the modes jobs and shared, or 12 with a target (webhook)",
+  retryDelay: "1000, or 5000 with a target",
+  retryDelayMax: "60000, or 3600000 with a target, or 0 once retryDelay is set",
 };
 
 /** Saves options. If they discard waiting messages, the form asks first. */
@@ -138,7 +138,7 @@ const FOR_SPAN = ["windowBuffer", "leaseDurability"];
 /** Why an option can't be changed in a queue of this mode; null when it can. */
 function obstacle(name, delivery) {
   if (isWorkQueue({ delivery }))
-    return FOR_SPAN.includes(name) ? "Only in delivery mode span." : null;
+    return FOR_SPAN.includes(name) ? "Only in delivery mode span (cumulative acks)." : null;
   return FOR_WORK_QUEUES.includes(name) ? "Only in delivery modes jobs, shared and ordered." : null;
 }
 

@@ -56,7 +56,7 @@ export function Redrive({ queue: { name, sources, messages } }) {
   ];
   return html`
     <${Dialog} title="Redrive ${some(messages.pending, "message")} of ${name}" action="Start the redrive" onSubmit=${start}>
-      ${sources.length > 1 && html`<p>This moves the dead letters of all its sources: ${sources.join(", ")}.</p>`}
+      ${sources.length > 1 && html`<p>This moves the dead letters of all its source queues: ${sources.join(", ")}.</p>`}
       <${Field} label="Destination" name="DestinationArn" options=${destinations} />
       <${Field} label="Messages per second" name="MaxNumberOfMessagesPerSecond" type="number" min="1" max="500" required value="100" />
       <p>The redrive continues if you close this page. Stopping it neither loses nor duplicates messages.</p>

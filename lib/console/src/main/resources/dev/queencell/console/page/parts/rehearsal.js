@@ -4,6 +4,6 @@ import { Strip, html, session } from "../kit.js";
 export const RehearsalNotice = () =>
   session.isRehearsal &&
   html`
-    <${Strip} tone="warn" title="This cell is a rehearsal">
-      It was restored from a backup, and has not taken over. It sends no mail, calls no target, and leaves other cells alone.
+    <${Strip} tone="warn" title="This cell is a rehearsal (a test restore)">
+      It was restored from a backup, and has not replaced the original. It sends no email, and does not call targets (webhooks) or other cells.
     <//>`;

@@ -41,7 +41,7 @@ const coverText = ({ signature, errorContains }) =>
 
 export const AllGroups = () => html`
   <${Field} type="checkbox" name="allGroups" label="Replay to all groups"
-    hint="Groups that have not failed a message process it again. To spare them, choose another queue." />`;
+    hint="Groups in which a message did not fail also process it again. To avoid that, choose another destination queue." />`;
 
 /** A replay is a new message for every group, whichever group's dead letter it comes from. */
 export function OtherGroups({ queue, group }) {
@@ -52,7 +52,7 @@ export function OtherGroups({ queue, group }) {
     failed.length > 1 &&
     html`
     <${Strip} tone="warn" title="${group ? "Other" : "Several"} groups have dead letters in ${queue}: ${others.join(", ")}">
-      A group that has failed the same messages runs them again too, and keeps those of its dead letters that this replay does not include. To spare it, choose another queue.
+      If the same messages failed in another group, that group also processes them again. It keeps any dead letters that this replay does not include. To avoid the redelivery, choose another destination queue.
     <//>`
   );
 }

@@ -48,7 +48,7 @@ async function confirmSetup(body) {
   openDialog(html`
     <${Dialog} title="Your second factor is on">
       <${Strip} tone="warn" title="Save these recovery codes now">
-        They are shown only once. If you lose your device, each code signs you in once.
+        They are shown only once. If you lose your device, you can use each code once to sign in.
       <//>
       <${Code} text=${recovery_codes.join("\n")} />
     <//>`);
@@ -69,7 +69,7 @@ async function beginSetup(body) {
 
 const AddFactor = () => html`
   <${Dialog} title="Add a second factor" action="Continue" onSubmit=${beginSetup}>
-    <p>Signing in will also need a code from an authenticator app. API keys are not affected.</p>
+    <p>To sign in, you will also need a code from an authenticator app. API keys are not affected.</p>
     <${CurrentPassword} />
   <//>`;
 

@@ -11,4 +11,4 @@ export function useShadowMode() {
 }
 
 export const SHADOW_MODE = html`
-  <${Strip} tone="warn" title="Limits are in shadow mode">Requests over a rate or a count are allowed.<//>`;
+  <${Strip} tone="warn" title="Limits are in shadow mode">This is a dry run: requests that exceed a rate limit or a count limit are allowed.<//>`;

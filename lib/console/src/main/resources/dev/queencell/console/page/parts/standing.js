@@ -183,14 +183,14 @@ const holdingDeadLetters = ({ totalLag }, { sources }) => ({
   tone: "warn",
   word: "Dead letters",
   why: `This dead-letter queue of ${sourcesText(sources)} holds ${some(totalLag, "message")}.`,
-  advice: "Fix the cause, and redrive them under Dead letters.",
+  advice: "Fix the cause, and redrive them on the page “Dead letters”.",
 });
 
 const WITHOUT_QUEUE = {
   tone: "warn",
   word: "No such queue",
-  why: "The group reads a queue to which nothing was ever pushed.",
-  advice: "Compare the queue's name in the consumer and in the producer.",
+  why: "The group is subscribed to a queue that has never received a push.",
+  advice: "Check that the consumer and the producer use the same queue name.",
 };
 
 /** A group's row with the facts of the partition that raises its alarm, or of a job that keeps failing. */
@@ -233,7 +233,7 @@ export const groupLink = (group) => link("group", { group: group.name, queue: gr
 export function LastError({ error: { message, partition, offset }, head }) {
   const isOfHead = partition === head.partition && offset === head.offset;
   return html`
-    <pre class="error-text" aria-label="Last error">${!isOfHead && `Of another message, ${partition} #${offset}: `}${message}</pre>`;
+    <pre class="error-text" aria-label="Last error">${!isOfHead && `Error of another message (${partition} #${offset}): `}${message}</pre>`;
 }
 
 export function Why({ group: row }) {

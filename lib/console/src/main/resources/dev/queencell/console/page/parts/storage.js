@@ -18,8 +18,8 @@ export function enoughQuota(stored) {
 /** @type {(stored: number, quota: number) => string} */
 export const storageBlockText = (stored, quota) =>
   `The cluster stores ${bytes(stored)}, and its quota is ${bytes(quota)}. ` +
-  `Pushes resume at ${bytes(quota * RELEASE_SHARE)}, ${percent(RELEASE_SHARE)} of the quota, ` +
-  `or with a quota of ${bytes(enoughQuota(stored))}.`;
+  `Pushes resume when usage falls to ${bytes(quota * RELEASE_SHARE)} (${percent(RELEASE_SHARE)} of the quota), ` +
+  `or when the quota is raised to ${bytes(enoughQuota(stored))}.`;
 
 /** @typedef {{ slug: string, push_block: string | null, retained_bytes: number, limits: { max_retained_bytes: number | null } }} Cluster */
 
@@ -36,4 +36,4 @@ export function shortageOf({ push_block, retained_bytes, limits: { max_retained_
 /** @param {{ of: Cluster }} cluster */
 export const StorageFull = ({ of }) =>
   shortageOf(of) &&
-  html`<${Strip} tone="bad" title="Pushes of ${of.slug} are refused">${shortageOf(of)}<//>`;
+  html`<${Strip} tone="bad" title="Pushes to ${of.slug} are refused">${shortageOf(of)}<//>`;

@@ -19,7 +19,8 @@ const feature = (path, flag, field) => ({
 const SWITCHES = [
   {
     id: "Pushes",
-    effect: "Pushes are buffered in the spool on disk, and reach their queues after the pause.",
+    effect:
+      "Pushes are buffered on the broker's disk (the spool), and are written to their queues after the pause.",
     ...pause("maintenance", "maintenanceMode"),
   },
   {
@@ -39,7 +40,7 @@ const SWITCHES = [
   },
   {
     id: "Timer delivery",
-    effect: "Timers that are due wait, and fire after the pause.",
+    effect: "Timers that become due do not fire until the pause ends.",
     ...feature("kv-timers", "timersFireEnabled", "timersFire"),
   },
   {

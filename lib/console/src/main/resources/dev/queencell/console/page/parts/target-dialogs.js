@@ -10,7 +10,7 @@ const SECRET_BYTES = 32;
 
 const STARTS = [
   ["new", "Messages that are pushed from now on"],
-  ["all", "All stored messages, also those that groups have completed"],
+  ["all", "All stored messages, including those that groups have completed"],
 ];
 
 /** @param {string} queue */
@@ -38,7 +38,7 @@ function parseHeaders(text) {
   return Object.fromEntries(
     lines.map((line) => {
       const colon = line.indexOf(":");
-      if (colon < 1) throw new Error("Write each header on a line of its own, as Name: value.");
+      if (colon < 1) throw new Error("Write each header on a separate line, as Name: value.");
       return [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
     }),
   );
@@ -67,7 +67,7 @@ const bodyOf = ({ url, dropsQuery, secrets, headers, dropsHeaders, from }, chang
  */
 export function obstacleTo(queue) {
   return queue.groups.some((group) => group.name === QUEUE_MODE && !isWorkQueue(group))
-    ? "A target reads as the default group, which has the delivery mode span. First change the mode under Settings."
+    ? "A target consumes as the default group, but that group uses the delivery mode span (cumulative acks), which targets do not support. First change the mode under Settings."
     : null;
 }
 
@@ -89,19 +89,19 @@ export function SetTarget({ queue: { name, delivery, groups, target } }) {
     <${Dialog} title="Target of ${name}" action="Save" onSubmit=${save} onInput=${setValues}>
       <${Field} label="URL" name="url" type="url" required maxlength="2048" value=${target?.url}
         placeholder="https://shop.example.com/jobs/mail"
-        hint=${target?.hasQuery && "The URL's query is hidden. It is kept unless you change the URL."} />
+        hint=${target?.hasQuery && "The URL's query string is hidden. It is kept unless you change the URL."} />
       ${target?.hasQuery && url === target.url && html`<${Field} type="checkbox" name="dropsQuery" label="Remove the URL's query" />`}
-      ${!keeps && html`<${SecretField} hint="Give it to the endpoint as QUEEN_TARGET_SECRET before you save. It is not shown again." />`}
+      ${!keeps && html`<${SecretField} hint="Set it as QUEEN_TARGET_SECRET at the endpoint before you save. It is not shown again." />`}
       <${Field} label="Headers" name="headers" rows="2" placeholder="Authorization: Bearer …"
-        hint=${keptHeaders ? `Leave it empty to keep ${keptHeaders}.` : "Optional: up to 8, one on each line. Their values are not shown again."} />
+        hint=${keptHeaders ? `Leave it empty to keep ${keptHeaders}.` : "Optional: up to 8, one per line. Their values are not shown again."} />
       ${keptHeaders && html`<${Field} type="checkbox" name="dropsHeaders" label="Remove the current headers" />`}
       <div class="fields">
         <${Field} label="Time limit, seconds" name="timeoutSeconds" type="number" min="1" max="900" required value=${target?.timeoutSeconds ?? 120} />
         <${Field} label="Concurrent calls" name="concurrency" type="number" min="1" max="1000" required value=${target?.concurrency ?? 10} />
       </div>
-      ${needsStart && html`<${Field} label="Deliver" name="from" options=${STARTS} />`}
-      ${!target && html`<p class="quiet">Unless you have set them under Settings, the retry limit becomes 12, and the backoff 5 s, doubling up to an hour.</p>`}
-      ${!isWorkQueue({ delivery }) && html`<p class="quiet">The target gets the delivery mode jobs: one call at a time in each named partition. For no order, first choose shared under Settings.</p>`}
+      ${needsStart && html`<${Field} label="Messages to deliver" name="from" options=${STARTS} />`}
+      ${!target && html`<p class="quiet">With a target, the retry limit is 12, and the backoff doubles from 5 s up to an hour. Values that you have set under Settings take precedence.</p>`}
+      ${!isWorkQueue({ delivery }) && html`<p class="quiet">The target uses the delivery mode jobs: one call at a time in each named partition. If you need no ordering, first choose the mode shared under Settings.</p>`}
     <//>`;
 }
 
@@ -114,7 +114,7 @@ export function ReplaceSecret({ queue: { name } }) {
   }
   return html`
     <${Dialog} title="New secret for ${name}" action="Sign with this secret" onSubmit=${save}>
-      <p>First let the endpoint accept both secrets: add the new one to <code>QUEEN_TARGET_SECRET</code>, after a comma.</p>
+      <p>First make the endpoint accept both secrets: add the new one to <code>QUEEN_TARGET_SECRET</code>, after a comma.</p>
       <${SecretField} hint="It is not shown again." />
     <//>`;
 }
@@ -124,7 +124,7 @@ export function RemoveTarget({ queue: { name } }) {
   const remove = () => del(targetPath(name)).then(() => `Removed the target of ${name}.`);
   return html`
     <${Dialog} title="Remove the target of ${name}" action="Remove target" danger onSubmit=${remove}>
-      <p>The cell stops calling it, and forgets its secret and headers. The messages stay in the queue, for a worker or a new target.</p>
+      <p>The cell stops calling it, and deletes its secret and headers. The messages stay in the queue, for a worker or a new target.</p>
       <p>The retry limit and the backoff return to the queue's defaults, unless you have set them.</p>
     <//>`;
 }

@@ -23,19 +23,19 @@ import { duration, relative, serverNow, some, upcoming } from "../kit.js";
 /** @type {Record<string, string>} */
 const ADVICE = {
   unsent:
-    "The call did not reach the endpoint. Check the URL, that the server is running, and its certificate.",
+    "The call did not reach the endpoint. Check the URL and the TLS certificate, and make sure that the server is running.",
   no_consent:
-    "The endpoint must agree to be called: check that it has the target's secret, and that it returns the header queen-challenge, as the libraries' receivers do.",
-  busy: "The endpoint asked for fewer calls. Lower the target's concurrency, or raise the endpoint's rate limit.",
-  gone: "Correct the URL, or the endpoint that responded with 410.",
+    "The endpoint did not pass the verification challenge. Check that it has the target's secret, and that it echoes the header queen-challenge, as the libraries' receivers do.",
+  busy: "The endpoint is throttling the calls. Lower the target's concurrency, or raise the endpoint's rate limit.",
+  gone: "The endpoint responded with 410 Gone. Correct the URL, or fix the endpoint.",
   gateway:
-    "The server in front of your application could not reach it. Check that the application is running, and your host's time limit.",
+    "The gateway in front of your application could not reach it. Check that the application is running, and check your hosting provider's time limit.",
   timeout:
     "The endpoint did not respond in time. Make the handler faster, or raise the target's time limit.",
   failed:
-    "The endpoint refused or failed a message. A 401 usually means another secret, a 404 or a redirect another URL; for a 500, read your application's log.",
+    "The endpoint rejected a message, or failed to process it. A 401 usually means that the secrets differ. A 404 or a redirect usually means that the URL is wrong. For a 500, read your application's log.",
   unreadable:
-    "The cell can't decrypt this target. Set its URL and its secret again, or ask the operator for the former encryption key.",
+    "The cell can't decrypt this target's settings. Set its URL and its secret again, or ask the operator for the previous encryption key.",
   off: "Ask the operator to switch targets on. The messages stay in the queue until then.",
 };
 
@@ -89,21 +89,21 @@ export function troubleOf(target) {
     return {
       tone: "bad",
       word: "Target stopped",
-      why: `Calls of ${host} stopped ${relative(since)}, because ${STOPPED[stoppedBecause ?? ""]}. The messages stay in the queue.`,
+      why: `Calls to ${host} stopped ${relative(since)}, because ${STOPPED[stoppedBecause ?? ""]}. The messages stay in the queue.`,
       error: isRestored ? undefined : cause.error,
       advice: `${isRestored ? "Check that the endpoint should get these messages again." : cause.advice} Then resume the target.`,
     };
   }
   if (isOff(target)) {
-    const why = `The cell calls no targets, so ${host} gets no messages.`;
+    const why = `Targets (webhooks) are switched off, so ${host} gets no messages.`;
     return { tone: "bad", word: "Targets off", why, advice: cause.advice };
   }
   if (state === "failing") {
-    const why = `Calls of ${host} began to fail ${relative(since)}.${nextAttempt(target)}`;
+    const why = `Calls to ${host} began to fail ${relative(since)}.${nextAttempt(target)}`;
     return { tone: "bad", word: "Target failing", why, ...cause };
   }
-  const why = `Calls of ${host} are paused for a moment.${nextAttempt(target)}`;
-  return nextAttemptAt ? { tone: "warn", word: "Target resting", why, ...cause } : null;
+  const why = `Calls to ${host} are paused briefly.${nextAttempt(target)}`;
+  return nextAttemptAt ? { tone: "warn", word: "Target in backoff", why, ...cause } : null;
 }
 
 /**
@@ -138,7 +138,7 @@ function uncalled(target, { totalLag, maxTimeLag }) {
   return {
     tone: "warn",
     word: "Awaiting target",
-    why: `${some(totalLag, "message")} for ${host}; the oldest has waited ${duration(maxTimeLag)}.`,
+    why: `The backlog for ${host} is ${some(totalLag, "message")}; the oldest has waited ${duration(maxTimeLag)}.`,
     error: isCause ? lastError.message : undefined,
     advice: isCause
       ? adviceOn(target)

@@ -57,7 +57,8 @@ export function SendTest({ target, onSent }) {
     if (troubleOf(target)) await put(targetPath(queue), { resume: true });
     const atMs = Date.now();
     const pushed = await pushTyped({ queue, partition: PARTITION, payload });
-    if (pushed.status === "buffered") return "The message is safe, and reaches its queue later.";
+    if (pushed.status === "buffered")
+      return "The message is stored on the broker's disk, and will be written to its queue later.";
     if (pushed.status !== "queued") throw new Error(pushed.error ?? "The message was not stored.");
     const { partitions } = await get(route`/api/v1/resources/queues/${queue}`, {
       partitionName: PARTITION,
@@ -68,7 +69,7 @@ export function SendTest({ target, onSent }) {
   return html`
     <${Dialog} title="Test message for ${host}" action="Send" onSubmit=${send}>
       <p>
-        It is an ordinary message: it waits behind the backlog, is retried if it fails, and the queue's consumer groups get it too.
+        It is an ordinary message: it waits behind the backlog, and is retried if it fails. The queue's consumer groups also receive it.
         ${state === "stopped" && " Sending it resumes the target."}
       </p>
       <${Field} label="Payload" name="payload" rows="4" value='{"test": true}' />
@@ -114,7 +115,8 @@ async function finished({ createdAt, queueConfig: options }, target, error, { ag
   }
   const isBeforeRetry = serverNow() < Date.parse(retryAt ?? "") - POLL_MS;
   if (isBeforeRetry || !(await mayHaveAccepted(target, createdAt))) {
-    const why = "It was finished without a successful call, as by a reset of the default group.";
+    const why =
+      "It was finished without a successful call, for example because the default group's offsets were reset.";
     return { tone: "bad", title: "was skipped", why, error: error?.message };
   }
   return { tone: "good", title: "was delivered", why: `${target.host} accepted it.` };
@@ -140,7 +142,7 @@ async function outcomeOf(message, target, watch) {
     return { tone: "warn", title: "is not being sent", why, error: error?.message };
   }
   if (!error) return { title: "is queued", why: `Waiting for ${target.host} to respond…` };
-  const why = `${adviceOn(target)} The cell tries again.`;
+  const why = `${adviceOn(target)} The cell will retry.`;
   return { tone: "warn", title: "has not been delivered", why, error: error.message };
 }
 
@@ -169,7 +171,7 @@ export function TestResult({ sent: { partitionId, transactionId, atMs }, queue }
   );
   const isPaused = queue.paused?.pops || queue.groups.some(({ reason }) => reason === "paused");
   /** @type {Outcome | undefined} */
-  const lost = error && { tone: "warn", title: "can't be followed", why: error.message };
+  const lost = error && { tone: "warn", title: "can't be tracked", why: error.message };
   const shown = final ?? lost ?? (isPaused ? PAUSED : data);
   return (
     shown &&

@@ -42,7 +42,7 @@ function NoTarget({ queue }) {
     <div class="card empty">
       <strong>This queue has no target</strong>
       <p class="quiet">
-        With a target you need no worker: the cell sends each message to your URL as a signed POST, and retries those that fail. ${MANUAL}
+        With a target (a webhook), you need no worker: the cell sends each message to your URL as a signed POST, and retries those that fail. ${MANUAL}
       </p>
       ${obstacle && html`<p>${obstacle}</p>`}
       ${!obstacle && session.may("admin") && html`<div class="actions"><${Opens} class="primary" dialog=${SetTarget} of=${{ queue }}>Set a target<//></div>`}
@@ -103,7 +103,7 @@ function factsOf(target, groups) {
 }
 
 const NOT_IN_PLAN = html`
-  <${Strip} tone="bad" role=${null} title="Targets are switched off for this cluster">
+  <${Strip} tone="bad" role=${null} title="Targets (webhooks) are switched off for this cluster">
     The cell does not call this target, and the messages stay in the queue. Ask the operator to switch targets on, or run a worker.
   <//>`;
 

@@ -24,7 +24,7 @@ export function TargetsOff() {
   const { data: waiting } = useLoad(countWaiting, [], MINUTE_MS);
   if (!waiting) return null;
   return html`
-    <${Strip} tone="bad" title="Targets are off">
-      Tenants have ${some(waiting, "target")} that this cell does not call, so those messages wait. To switch targets on, run <code>vm-cell.sh up --targets</code> with the mode <code>public</code> or <code>trusted</code>.
+    <${Strip} tone="bad" title="Targets (webhooks) are off">
+      Tenants have ${some(waiting, "target")} that this cell does not call, so those messages stay queued. To switch targets on, run <code>vm-cell.sh up --targets</code> with the mode <code>public</code> or <code>trusted</code>.
     <//>`;
 }

@@ -105,12 +105,12 @@ export function Create({ plans, cells, tenant }) {
         <${Field} label="Name" name="tenant_name" placeholder="Same as the slug" />`
       }
       <${Field} label="Cluster (set of queues)" name="cluster_slug" required=${Boolean(tenant)} ...${slug}
-        placeholder=${tenant ? null : "Same as the slug"} hint="The first label of the cluster's host name." />
+        placeholder=${tenant ? null : "Same as the slug"} hint="The cluster's slug, which is also the first DNS label of its host name." />
       <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value="free" />
       ${cells.length > 1 && html`<${Field} label="Cell" name="cell" options=${[["", "the one with the most free capacity"], ...cells.map((cell) => cell.slug)]} />`}
       <${EmailField} label="Admin's email" name="admin_email" placeholder="no account" />
       <${Field} label="Admin's password" name="password" type="password" minlength="8" autocomplete="new-password"
-        hint="Leave it empty to invite the admin by a link." />
+        hint="Leave it empty to invite the admin with a link." />
     <//>`;
 }
 

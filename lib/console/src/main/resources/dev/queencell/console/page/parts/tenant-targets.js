@@ -38,8 +38,8 @@ export function TenantTargets({ cluster, plans }) {
   const plan = plans.find(({ code }) => code === cluster.plan_code);
   const isOn = cluster.overrides.targets ?? plan?.features.targets;
   const about = isOn
-    ? "The cell calls these hosts for the tenant."
-    : "Targets are off for this cluster: the cell calls none of them, and their messages stay queued.";
+    ? "The cell calls these hosts for the tenant's targets (webhooks)."
+    : "Targets (webhooks) are off for this cluster. The cell calls none of them, and their messages stay queued.";
   const change = html`<${Opens} dialog=${Override} of=${{ cluster, plan, name: "targets", proposed: !isOn }}>Turn targets ${isOn ? "off" : "on"}<//>`;
   return html`
     <${Section} title="Targets of ${cluster.slug}" about=${about} actions=${change}>

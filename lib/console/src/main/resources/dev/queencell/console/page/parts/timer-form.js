@@ -107,8 +107,7 @@ async function save(values, loaded) {
   const current = await get(timerPath(values));
   if (current.found && !loaded)
     throw new Error(`${queue} already has ${timerKey}. Choose Edit in its row.`);
-  if (!current.found && loaded)
-    throw new Error(`${timerKey} has fired or was cancelled meanwhile.`);
+  if (!current.found && loaded) throw new Error(`${timerKey} has already fired or been cancelled.`);
   if (loaded) requireUnchanged(timerKey, settingsOf(loaded), settingsOf(current));
   const [saved] = (await post(TIMERS, bodyOf(values))).results;
   if (!loaded) go(link("timers", { queue }));
@@ -152,7 +151,7 @@ function TimerForm({ first, loaded }) {
   }
   const names = html`
     <${QueueField} value=${first.queue} required />
-    <${Field} label="Timer key" name="timerKey" required hint="Its name within the queue." />`;
+    <${Field} label="Timer key" name="timerKey" required hint="A name that is unique within the queue." />`;
   const time = html`
     <${Field} label="Fires at" name="firesAt" answersFor="delayMs" type="datetime-local" step="1" required value=${first.firesAt}
       min=${fieldTime(serverNow())} max=${fieldTime(serverNow() + HORIZON_MS)} hint="In your time zone, within 90 days." />`;
@@ -172,7 +171,7 @@ function TimerForm({ first, loaded }) {
 /** @param {Timer} listed a row of the list, which has no payload */
 export async function editTimer(listed) {
   const timer = await get(timerPath(listed));
-  if (!timer.found) return notify(`${listed.timerKey} has fired or was cancelled meanwhile.`);
+  if (!timer.found) return notify(`${listed.timerKey} has already fired or been cancelled.`);
   const first = {
     ...timer,
     txn: timer.cron ? timer.txn.replace(RUN_SUFFIX, "") : timer.txn,

@@ -169,7 +169,7 @@ function Broker({ base, facts, hasNoOwner, children }) {
   const outage = isDatabaseDown
     ? html`<${Strip} tone="bad" title="PostgreSQL is down">The broker is running, and its disk spool holds ${some(spool.pending, "message")}.<//>`
     : hasNoOwner &&
-      html`<${Strip} tone="bad" title="The cell has no active broker"><code>vm-cell.sh status</code> shows why.<//>`;
+      html`<${Strip} tone="bad" title="The cell has no active broker">To see why, run <code>vm-cell.sh status</code>.<//>`;
   return html`
     ${outage}
     <${Pauses} base=${base} rows=${rows} />
@@ -211,7 +211,7 @@ function AtProxy({ cells, query }) {
       ${isSampled && html`<${Recovery} />`}
       <${Broker} base=${route`/api/cp/cells/${cell.slug}/broker`} facts=${facts} hasNoOwner=${owner === null}>
         ${isSampled && html`<${Processes} />`}
-        ${isSampled ? html`<${LastHour} samples=${samples} ...${clock} />` : html`<${Strip}>For this cell's metrics, open the console on its own machine.<//>`}
+        ${isSampled ? html`<${LastHour} samples=${samples} ...${clock} />` : html`<${Strip}>For this cell's metrics, open the console on that cell's machine.<//>`}
       <//>`;
   }
   return html`<${Loaded} from=${history}>${show}<//>`;
@@ -220,10 +220,10 @@ function AtProxy({ cells, query }) {
 export default function Cell({ query }) {
   const load = useLoad(() => (session.atBroker ? {} : get("/api/cp/cells")), [], SLOW_POLL_MS);
   return html`
-    <${Screen} title="Cell" about="Whole cell, all tenants." actions=${html`<${Refresh} />`}>
+    <${Screen} title="Cell" about="The whole cell (this installation), across all tenants." actions=${html`<${Refresh} />`}>
       ${
         session.atBroker
-          ? html`<${Broker} base="/api/v1"><${Strip}>The console at the proxy also shows the cell's metrics of the last hour.<//><//>`
+          ? html`<${Broker} base="/api/v1"><${Strip}>To see the cell's metrics for the last hour, open the console at the proxy's URL.<//><//>`
           : html`<${Loaded} from=${load}>${({ cells }) => html`<${AtProxy} cells=${cells} query=${query} />`}<//>`
       }
     <//>`;

@@ -52,7 +52,7 @@ const EFFECTS = {
   end: "The group skips its whole backlog.",
 };
 const TIME_IN_WORK_QUEUE =
-  "The group receives every message since that time, including completed ones. If that repeats any message, it skips none: earlier jobs that wait or are in flight stay. Otherwise it skips earlier jobs.";
+  "The group receives every message since that time, including completed ones. If it has already received any of them, nothing is skipped: earlier jobs that are waiting or in flight remain. Otherwise, earlier jobs are skipped.";
 
 /** A reset would create its group, where the person means the one on the screen. */
 async function requireGroup({ name, queueName }) {
@@ -81,7 +81,7 @@ function Move({ group, partition }) {
       ${to === "time" && html`<${Field} label="Reset offset to time" name="time" type="datetime-local" step="1" required />`}
       <p>${to === "time" && isWorkQueue(group) ? TIME_IN_WORK_QUEUE : EFFECTS[to]}</p>
       ${to !== "end" && options && html`<${ExpiryAfterReset} options=${options} />`}
-      <p>Where a message in flight is repeated or skipped, its acknowledgement is refused.</p>
+      <p>If the reset redelivers or skips a message that is in flight, the acknowledgement of its current delivery is refused.</p>
     <//>`;
 }
 
@@ -92,8 +92,8 @@ function Repeats({ group, queue }) {
   return html`
     <p>The next pop recreates the group, and decides where it starts:</p>
     <ul>
-      <li>By default at the oldest stored message, so ${atMost}<b>${some(finished, "finished message")} would run again</b>.</li>
-      <li>With <code>subscriptionMode=new</code> at the end, so <b>${some(group.totalLag, "waiting message")} would be skipped</b>.${group.subscriptionMode === "new" && " This group began that way."}</li>
+      <li>By default, it starts at the oldest stored message, so ${atMost}<b>${some(finished, "finished message")} would run again</b>.</li>
+      <li>With <code>subscriptionMode=new</code>, it starts at the end, so <b>${some(group.totalLag, "waiting message")} would be skipped</b>.${group.subscriptionMode === "new" && " This group was created with that option."}</li>
     </ul>
     ${hasConsumers(group) && html`<${Strip} tone="warn">Its consumers are active, and would recreate the group at once. Stop them first.<//>`}`;
 }
@@ -154,7 +154,7 @@ function Partitions({ group, named }) {
   }
   return html`
     <${Section} title=${named ? "Partition" : "Partitions with a backlog"} actions=${html`<${Refresh} />`}>
-      ${isWorkQueue(group) && html`<p class="quiet">Deliveries, failures, lease and actions refer to a job that keeps failing, or else to the partition's oldest unacknowledged message.</p>`}
+      ${isWorkQueue(group) && html`<p class="quiet">If a job in a partition keeps failing, the deliveries, failures, lease and actions in its row refer to that job. Otherwise, they refer to the partition's oldest unacknowledged message.</p>`}
       <${Filters}><${Field} label="Exact partition name" name="named" value=${named} /><//>
       ${!named && group.partitionsWithLag > PARTITIONS_LISTED && html`<p class="quiet">Of ${some(group.partitionsWithLag, "partition")} with a backlog, up to ${PARTITIONS_LISTED} are listed.</p>`}
       <${Loaded} from=${detail}>${show}<//>

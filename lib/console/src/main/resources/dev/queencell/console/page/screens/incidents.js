@@ -29,8 +29,8 @@ const PATH = "/api/console/incidents";
 /** @type {Record<string, string>} */
 const ALARMS = {
   no_consumer: "no consumer is polling",
-  target_failing: "its target keeps failing",
-  target_stopped: "its target is stopped",
+  target_failing: "its target (webhook) keeps failing",
+  target_stopped: "its target (webhook) is stopped",
   failing: "a message keeps failing",
   paused: "pops are paused",
   behind: "its consumers are lagging",

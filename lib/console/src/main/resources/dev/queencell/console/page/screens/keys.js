@@ -14,7 +14,7 @@ export default function Keys() {
     revoke: (id) => del(`${KEYS}/${id}`),
   };
   return html`
-    <${Screen} title="API keys" about="Applications authenticate to this cluster with an API key."
+    <${Screen} title="API keys" about="Applications authenticate to this cluster (your set of queues) with an API key."
       actions=${html`<${Opens} class="primary" dialog=${MakeKey} of=${{ calls }}>New API key<//>`}>
       <${KeyList} calls=${calls} />
     <//>`;

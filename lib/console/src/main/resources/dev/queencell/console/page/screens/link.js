@@ -46,7 +46,7 @@ export function Forgot() {
     }
     if (askedFor) {
       return html`
-        <p role="status"><b>Check your email.</b> If <bdi>${askedFor}</bdi> has a team member's account, a link is on its way. It is valid for 24 hours.</p>
+        <p role="status"><b>Check your email.</b> If <bdi>${askedFor}</bdi> belongs to a team member, a link is on its way. It is valid for 24 hours.</p>
         <p>Operators get no email. If you run this service, create your reset link with <code>tools/tenant.sh link CLUSTER EMAIL --copy</code>.</p>`;
     }
     return html`
@@ -83,7 +83,7 @@ export function UseLink() {
   if (load.error?.status === 404) {
     return html`
       <${Page} title="This link does not work">
-        <p>It was used already, has expired, or was replaced by a newer one. Ask for a new link where you got this one.</p>
+        <p>It was used already, has expired, or was replaced by a newer one. Request a new link in the same way as you got this one.</p>
       <//>`;
   }
   /** @param {Link} link */
@@ -148,5 +148,5 @@ function Welcome({ apiKey }) {
     <p>A first push:</p>
     <${Code} text=${call("push", '{"items":[{"queue":"hello","payload":{"n":1}}]}')} />
     <${InstallLibraries} />
-    <p>Next, <a href="/console/docs" target="_blank">the tutorial</a> consumes a message and runs a worker.</p>`;
+    <p>Next, <a href="/console/docs" target="_blank">the tutorial</a> shows how to consume a message and run a worker.</p>`;
 }

@@ -22,7 +22,7 @@ export default function Members({ query }) {
     ${!session.operator && html`<${Opens} class="destroys" dialog=${CloseTenant}>Close the tenant<//>`}
     <${Opens} class="primary" dialog=${Add}>Add member<//>`;
   return html`
-    <${Screen} title="Members" about="Users with access to this cluster." actions=${actions}>
+    <${Screen} title="Members" about="Users with access to this cluster (your set of queues)." actions=${actions}>
       <${MemberList} calls=${calls} />
       <${Section} title="Audit log" actions=${html`<${Refresh} />`}
         about="Changes to this cluster and its tenant, newest first. Ordinary requests with an API key are not listed.">

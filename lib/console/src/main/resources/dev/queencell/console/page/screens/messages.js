@@ -45,7 +45,7 @@ const STATES = {
   finished: "Finished",
 };
 const FINISHED =
-  "Finished does not mean success: a message is also finished once it was skipped by a reset, has expired, was dropped or moved to a dead-letter queue, or its dead letter was replayed or deleted.";
+  "Finished does not mean success. A message is also finished if it expired, was skipped by an offset reset, was dropped, or was moved to a dead-letter queue. So is a message whose dead letter was replayed or deleted.";
 const TONES = { retrying: "warn", dead: "bad", dead_letter: "bad" };
 
 /** A message is finished when every group that reads its partition is past it. */
@@ -160,7 +160,7 @@ export function MessageList({ queue, query }) {
         next &&
         html`
         <${Strip} tone="warn" title="This list is not complete">
-          The search reached the broker's scan limit. The next page continues it; a queue, a partition or a shorter time range speeds it up.
+          The search reached the broker's scan limit. The next page continues the search. To speed it up, filter by queue or partition, or shorten the time range.
         <//>`
       }
       <${Table} label="Messages" dense columns=${columns} rows=${messages}

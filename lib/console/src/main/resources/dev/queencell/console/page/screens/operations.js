@@ -104,7 +104,7 @@ function WaitingSignUps() {
   return html`
     <${Strip} tone="warn" title="${some(waiting, "sign-up request")} without a link"
       actions=${html`<a class="button" href=${link("sign-ups")}>View requests</a>`}>
-      No email has reached these users, so they wait for you.
+      No email has reached these users, so you need to send them their links.
     <//>`;
 }
 
@@ -121,14 +121,14 @@ const troubled = (page) => html`
 
 /** @param {Page} page */
 const heaviest = (page) => html`
-  <${Section} title="Busiest tenants" about="By bytes and requests. Wait is a request's mean time in the proxy's queue."
+  <${Section} title="Busiest tenants" about="Ranked by bytes and requests. “Wait” is the mean time that a request spends in the proxy's queue."
     actions=${html`<a href=${link("tenants", { sort: "load", order: "desc" })}>All ${count(page.total)}</a>`}>
     <${TenantTable} label="Busiest tenants" sort="load" rows=${page.standings} />
   <//>`;
 
 export default function Operations() {
   return html`
-    <${Screen} title="Operations" about="Whole cell, all tenants.">
+    <${Screen} title="Operations" about="The whole cell (this installation), across all tenants.">
       <${CellLine} />
       ${useShadowMode() && SHADOW_MODE}
       <${CellWarnings} />

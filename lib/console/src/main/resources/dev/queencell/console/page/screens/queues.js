@@ -34,7 +34,7 @@ function Create() {
     <${Dialog} title="Create a queue" action="Create" onSubmit=${create}>
       <${Field} label="Name" name="queue" required hint="Set the queue's retry delay and other settings in the next step." />
       <${Field} label="Delivery mode (FIFO or work queue)" name="delivery" options=${OPEN_DELIVERIES}
-        hint="The group of a library's worker chooses jobs, and that of any other consumer span." />
+        hint="If the mode is not set, the client libraries' workers use jobs (one ack per message). Other consumers use span (cumulative acks, like offset commits in Kafka)." />
     <//>`;
 }
 

@@ -10,7 +10,7 @@ const Account = () => html`
 
 const Token = () => html`
   <${Field} label="Access token" name="token" type="password" required pattern=" *[!-~]+ *"
-    hint="The home's secrets/broker-token, or a JWT if the broker checks those. The browser keeps it until you close the tab." />`;
+    hint="Enter the token from secrets/broker-token in the cell's home (its data directory), or a JWT if the broker verifies JWTs. The browser keeps it until you close the tab." />`;
 
 export default function SignIn({ onDone }) {
   const [needsCode, setNeedsCode] = useState(false);

@@ -68,7 +68,7 @@ const ShowLink = (row) => html`
 /** @param {Waiting} row */
 const Decline = ({ id, email }) => html`
   <${Dialog} title="Decline the request of ${email}" action="Decline request" danger onSubmit=${() => del(`/api/cp/sign-up/${id}`)}>
-    <p>Its link stops working. The user is not told, and can ask again.</p>
+    <p>Its link stops working. The user is not notified, and can sign up again.</p>
   <//>`;
 
 /** @type {{ title: string, kind?: string, cell: (row: Waiting) => unknown }[]} */

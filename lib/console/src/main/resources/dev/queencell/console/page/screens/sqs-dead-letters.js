@@ -44,7 +44,7 @@ const COLUMNS = [
     title: "Source queue",
     cell(letter) {
       const source = historyOf(letter)["sqs-source-queue"];
-      return source ? html`<${QueueLink} queue=${source} />` : "none: sent to this queue";
+      return source ? html`<${QueueLink} queue=${source} />` : "none: sent directly to this queue";
     },
   },
   { title: "Receives", kind: "number", cell: (letter) => historyOf(letter)["sqs-receives"] },
@@ -76,7 +76,7 @@ export function SqsDeadLetters({ queue, query }) {
   return html`
     <${LastRedrive} key=${name} queue=${name} />
     <${Section} title="${some(messages.pending, "dead letter")} in ${name}"
-      about="The SQS dead-letter queue of ${sourcesText(sources)}, newest first.${canRedrive ? "" : " To redrive them, name it in a redrive policy again."}"
+      about="The SQS dead-letter queue of ${sourcesText(sources)}, newest first.${canRedrive ? "" : " To redrive its messages, make it the dead-letter queue of a redrive policy again."}"
       actions=${html`<${Refresh} />${session.may("admin") && canRedrive && !isEmpty && redrive}`}>
       <${Loaded} from=${page}>${show}<//>
     <//>`;

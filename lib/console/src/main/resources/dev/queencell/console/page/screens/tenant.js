@@ -115,7 +115,7 @@ function Keys({ cluster }) {
 const AddMember = ({ calls }) => html`
   <${Grant} calls=${calls}>
     <${Field} label="Password" name="password" type="password" minlength="8" autocomplete="new-password"
-      hint="Leave it empty to invite by a link. An existing account keeps its password." />
+      hint="Leave it empty to invite the user with a link. An existing account keeps its password." />
   <//>`;
 
 function Members({ cluster }) {

@@ -115,7 +115,7 @@ export default function Tenants({ query }) {
     <${Refresh} /><${Opens} dialog=${UsageExport}>Export usage<//>
     <${Opens} class="primary" dialog=${Create} of=${load.data} disabled=${!load.data}>New tenant<//>`;
   return html`
-    <${Screen} title="Tenants" actions=${actions}>
+    <${Screen} title="Tenants" about="Each tenant has one or more clusters. A cluster is a set of queues with a plan and API keys." actions=${actions}>
       <${Loaded} from=${outbox}>${({ messages }) => html`<${OperatorNotices} of=${messages} />`}<//>
       <${Loaded} from=${load}>${({ plans }) => html`
         <${Tabs} label="Tabs of the tenant list" tabs=${tabs} />

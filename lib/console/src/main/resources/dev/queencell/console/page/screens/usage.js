@@ -33,7 +33,7 @@ const MEASURES = {
   monthly_msgs_quota: "Pushed and delivered this month",
   max_retained_bytes: "Measured about once a minute",
   max_queues: "Current count",
-  max_partitions_per_queue: "In the queue with the most. Fully consumed partitions do not count",
+  max_partitions_per_queue: "Highest count in any queue. Fully consumed partitions do not count",
   max_req_per_sec: BUSIEST,
   max_msgs_per_sec: BUSIEST,
 };
@@ -128,7 +128,7 @@ export default function Usage({ query: { month = thisMonth() } }) {
   const loaded = useLoad(() => load(month), [month]);
   return html`
     <${Screen} title="Usage" actions=${html`<${Refresh} />`}
-      about=${loaded.data && `Plan ${loaded.data.plan.code}. Requests and messages count when they pass the proxy.`}>
+      about=${loaded.data && `Plan ${loaded.data.plan.code}. Requests and messages are counted at the proxy.`}>
       <${Loaded} from=${loaded}>${(data) => html`
         <${Refusals} refusals=${data.recent_refusals} />
         <${Tiles}>
