@@ -55,7 +55,7 @@ public interface GroupCommands {
   static HttpProblem tooManyGroups(int groupsMax) {
     return new HttpProblem(
         403,
-        "consumer group limit reached (%d); use a group that exists, or delete one"
+        "consumer group limit reached (%d groups); use a group that exists, or delete one"
             .formatted(groupsMax),
         "quota_exceeded");
   }

@@ -238,7 +238,7 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
   static void requireName(String what, String name) {
     if (name.length() > NAME_LENGTH_MAX || !name.matches("[a-z_][a-z0-9_.]*")) {
       throw new IllegalArgumentException(
-          "%s name is '%s'; it takes lowercase letters, digits and underscores, at most %d"
+          "%s name is '%s'; it takes at most %d lowercase letters, digits and underscores"
               .formatted(what, name, NAME_LENGTH_MAX));
     }
   }

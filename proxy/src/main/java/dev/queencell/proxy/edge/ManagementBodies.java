@@ -69,7 +69,8 @@ record ManagementBodies(Allowance quota) {
       long allowed = Math.max(ceiling, current.path(name).asLong(0));
       var wanted = options.number(name);
       if (wanted != null && wanted.compareTo(BigDecimal.valueOf(allowed)) > 0) {
-        return "%s%s is %s; the plan allows at most %d".formatted(prefix, name, wanted, ceiling);
+        return "%s%s is %s; the plan allows at most %d seconds"
+            .formatted(prefix, name, wanted, ceiling);
       }
     }
     return null;

@@ -222,20 +222,21 @@ public final class Allowance {
     if (isBatch && messages.count() > itemsMax) {
       throw new Denial(
           Reason.ITEMS,
-          "the request carries %d messages; the limit is %d".formatted(messages.count(), itemsMax));
+          "the request carries %d messages; the limit is %d messages"
+              .formatted(messages.count(), itemsMax));
     }
     long payloadMax = limits.get(PlanLimit.MAX_PAYLOAD_BYTES);
     if (payloadMax != ClusterLimits.UNLIMITED && messages.largestBytes() > payloadMax) {
       throw new Denial(
           Reason.SIZE,
-          "the payload of item %d is %d bytes; the limit is %d"
+          "the payload of item %d is %d bytes; the limit is %d bytes"
               .formatted(messages.largestIndex(), messages.largestBytes(), payloadMax));
     }
     long burst = use.messageBurst();
     if (messages.count() > burst) {
       // No wait would help, so this is a size error, not a rate error.
       var text =
-          "the request carries %d messages; msgs_burst allows at most %d at once"
+          "the request carries %d messages; msgs_burst allows at most %d messages at once"
               .formatted(messages.count(), burst);
       deny(new Denial(Reason.ITEMS, text));
     }

@@ -139,8 +139,8 @@ public record LinkUse(
   private void requireCapacity(Tx tx, UUID tenantId) throws SQLException {
     if (tx.number("links/accounts_of_tenant", tenantId) >= ACCOUNTS_OF_TENANT_MAX) {
       throw Refusal.conflict(
-          "the invitation can't be accepted: the tenant has reached its account limit of "
-              + ACCOUNTS_OF_TENANT_MAX);
+          "the invitation can't be accepted: the tenant has reached its limit of %d accounts"
+              .formatted(ACCOUNTS_OF_TENANT_MAX));
     }
     var roles = account == null ? List.<Accounts.Role>of() : Accounts.roles(tx, account);
     if (roles.stream().map(Accounts.Role::tenantId).distinct().count() >= TENANTS_OF_ACCOUNT_MAX) {

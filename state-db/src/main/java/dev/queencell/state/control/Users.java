@@ -149,7 +149,7 @@ public final class Users {
     int bytes = password.getBytes(StandardCharsets.UTF_8).length;
     if (bytes < PASSWORD_BYTES_MIN || bytes > PASSWORD_BYTES_MAX) {
       throw Refusal.invalid(
-              "password is %d bytes; it takes %d to %d"
+              "password is %d bytes; it takes %d to %d bytes"
                   .formatted(bytes, PASSWORD_BYTES_MIN, PASSWORD_BYTES_MAX))
           .about(field);
     }

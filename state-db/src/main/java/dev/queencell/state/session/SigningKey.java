@@ -31,7 +31,7 @@ public record SigningKey(String algorithm, Key signer, Key verifier) {
     var bytes = secret.getBytes(StandardCharsets.UTF_8);
     if (bytes.length < SECRET_BYTES_MIN) {
       throw new IllegalArgumentException(
-          "it has %d bytes; it takes at least %d".formatted(bytes.length, SECRET_BYTES_MIN));
+          "it has %d bytes; it takes at least %d bytes".formatted(bytes.length, SECRET_BYTES_MIN));
     }
     var key = new SecretKeySpec(bytes, "HmacSHA256");
     return new SigningKey("HS256", key, key);

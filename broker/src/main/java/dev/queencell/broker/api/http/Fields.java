@@ -206,7 +206,7 @@ public final class Fields {
       throw wrong(name, "holds U+0000 or a lone surrogate");
     }
     if (bytes > bytesMax) {
-      throw wrong(name, "is %d UTF-8 bytes long; at most %d".formatted(bytes, bytesMax));
+      throw wrong(name, "is %d UTF-8 bytes long; the limit is %d bytes".formatted(bytes, bytesMax));
     }
     return text;
   }
@@ -280,7 +280,7 @@ public final class Fields {
       scan.open();
       while (scan.nextElement()) {
         if (elements.size() == countMax) {
-          throw wrong(name, "holds more than " + countMax);
+          throw wrong(name, "holds more than " + countMax + " elements");
         }
         elements.add(element.apply(scan.raw(), name + "[" + elements.size() + "]"));
       }

@@ -64,7 +64,7 @@ public final class Names {
       return "holds a lone surrogate, which no UTF-8 text can hold";
     }
     if (bytes > bytesMax) {
-      return "is %d UTF-8 bytes long; at most %d".formatted(bytes, bytesMax);
+      return "is %d UTF-8 bytes long; the limit is %d bytes".formatted(bytes, bytesMax);
     }
     return text.indexOf('\0') >= 0 ? "holds the character U+0000" : null;
   }

@@ -37,7 +37,7 @@ public final class Refusal extends RuntimeException {
     return new Refusal(
         413,
         "payload_too_large",
-        "%s is %d bytes long; at most %d".formatted(what, bytes, bytesMax));
+        "%s is %d bytes long; the limit is %d bytes".formatted(what, bytes, bytesMax));
   }
 
   /** The error for a feature that an operator has paused. */

@@ -25,6 +25,8 @@ public final class MessageHeaders {
 
   private static final String TOO_LONG = "is more than %d bytes of JSON".formatted(BYTES_MAX);
 
+  private static final String TOO_MANY = "holds more than %d entries".formatted(COUNT_MAX);
+
   private final JsonOut text = new JsonOut(128).raw('{');
   private final Set<String> names = new HashSet<>();
 
@@ -105,7 +107,7 @@ public final class MessageHeaders {
         // The first header has no comma, and pays for the closing brace instead.
         bytes += text.size() - before + (names.size() == 1 ? 1 : 0);
         if (++count > COUNT_MAX || bytes > BYTES_MAX) {
-          throw refusal.apply(count > COUNT_MAX ? "holds more than " + COUNT_MAX : TOO_LONG);
+          throw refusal.apply(count > COUNT_MAX ? TOO_MANY : TOO_LONG);
         }
       }
     }

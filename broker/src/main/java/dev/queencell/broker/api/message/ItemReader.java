@@ -143,7 +143,7 @@ final class ItemReader {
         throw BodyScan.bad("%s[%d] must be an object".formatted(list, index));
       }
       if (index == itemsMax) {
-        throw BodyScan.bad(list + " holds more than " + itemsMax);
+        throw BodyScan.bad(list + " holds more than " + itemsMax + " elements");
       }
       items.add(item.get());
     }
@@ -258,7 +258,8 @@ final class ItemReader {
     if (payload.length() > Limits.MESSAGE_BYTES_MAX) {
       throw wrong(
           "payload",
-          "is %d bytes long; at most %d".formatted(payload.length(), Limits.MESSAGE_BYTES_MAX));
+          "is %d bytes long; the limit is %d bytes"
+              .formatted(payload.length(), Limits.MESSAGE_BYTES_MAX));
     }
     return payload;
   }
@@ -440,7 +441,7 @@ final class ItemReader {
     if (id.length() > Limits.TRANSACTION_ID_BYTES_MAX) {
       throw wrong(
           field,
-          "is %d UTF-8 bytes long; at most %d"
+          "is %d UTF-8 bytes long; the limit is %d bytes"
               .formatted(id.length(), Limits.TRANSACTION_ID_BYTES_MAX));
     }
     return id.length() == 0 ? null : id;

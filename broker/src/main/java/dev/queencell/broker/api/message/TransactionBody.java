@@ -120,7 +120,7 @@ record TransactionBody(
           throw BodyScan.bad("requiredLeases[%d] must be a string".formatted(leases.size()));
         }
         if (leases.size() == REQUIRED_LEASES_MAX) {
-          throw BodyScan.bad("requiredLeases holds more than " + REQUIRED_LEASES_MAX);
+          throw BodyScan.bad("requiredLeases holds more than " + REQUIRED_LEASES_MAX + " leases");
         }
         leases.add(scan.text(leases.isEmpty() ? null : leases.getLast()));
       }

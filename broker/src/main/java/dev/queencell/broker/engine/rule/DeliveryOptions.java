@@ -74,7 +74,7 @@ public final class DeliveryOptions {
   private static void checkDelay(int delaySeconds, String ending, int endSeconds) {
     require(
         endSeconds <= 0 || delaySeconds < endSeconds,
-        ("delayedProcessing must be less than %d seconds, or options.%s more than %d:"
+        ("delayedProcessing must be less than %d seconds, or options.%s more than %d seconds:"
                 + " messages would be too old before they are delivered")
             .formatted(endSeconds, ending, delaySeconds));
   }

@@ -68,6 +68,7 @@ public record RetentionPolicy(
     int kept = allSeconds();
     return kept == 0 || delaySeconds < kept
         ? null
-        : "delaySeconds must be less than %d: the queue keeps no message longer".formatted(kept);
+        : "delaySeconds must be less than %d seconds, which is the queue's retention"
+            .formatted(kept);
   }
 }

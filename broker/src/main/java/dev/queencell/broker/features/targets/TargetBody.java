@@ -126,7 +126,8 @@ final class TargetBody {
     if (headers.size() > HEADERS_MAX || chars > HEADERS_CHARS_MAX) {
       throw body.wrong(
           "headers",
-          "must be at most %d, of %d characters in all".formatted(HEADERS_MAX, HEADERS_CHARS_MAX));
+          "must hold at most %d entries, and at most %d characters in total"
+              .formatted(HEADERS_MAX, HEADERS_CHARS_MAX));
     }
     return Map.copyOf(headers);
   }

@@ -64,7 +64,7 @@ record ScheduleRule(Cron cron, boolean skipsMissed, boolean skipsOverlap, int ji
   private static int jitterSeconds(Fields fields) {
     long seconds = fields.countOr(0, "jitterSeconds", 0, Integer.MAX_VALUE);
     if (seconds > JITTER_SECONDS_MAX) {
-      throw fields.wrong("jitterSeconds", "is more than " + JITTER_SECONDS_MAX);
+      throw fields.wrong("jitterSeconds", "is more than " + JITTER_SECONDS_MAX + " seconds");
     }
     return (int) seconds;
   }

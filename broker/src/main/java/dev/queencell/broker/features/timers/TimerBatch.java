@@ -164,7 +164,7 @@ public final class TimerBatch implements TransactionParticipant {
           new Refusal(
               403,
               "quota_exceeded",
-              "schedule limit reached (%d); replace a schedule that exists, or cancel one"
+              "schedule limit reached (%d schedules); replace a schedule that exists, or cancel one"
                   .formatted(schedulesMax));
     }
     if (refusal == null) {

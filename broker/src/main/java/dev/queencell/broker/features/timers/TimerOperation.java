@@ -122,7 +122,7 @@ sealed interface TimerOperation {
     long delayMs = fields.clampedOr(0, "delayMs", -HORIZON_MS, Long.MAX_VALUE);
     if (delayMs > HORIZON_MS) {
       var place = fields.place("delayMs");
-      var text = "%s is %d; at most %d (90 days)".formatted(place, delayMs, HORIZON_MS);
+      var text = "%s is %d; the limit is %d ms (90 days)".formatted(place, delayMs, HORIZON_MS);
       throw new Refusal(new HttpProblem(403, text, "timer_horizon_exceeded").about(place));
     }
     return delayMs;

@@ -63,7 +63,8 @@ final class TraceBody {
     }
     if (data.length() > TraceRoutes.DATA_BYTES_MAX) {
       throw HttpProblem.badRequest(
-          "data is %d bytes long; at most %d".formatted(data.length(), TraceRoutes.DATA_BYTES_MAX));
+          "data is %d bytes long; the limit is %d bytes"
+              .formatted(data.length(), TraceRoutes.DATA_BYTES_MAX));
     }
     return new History.Trace(
         partitionId,
@@ -84,7 +85,7 @@ final class TraceBody {
     }
     if (id.length() > Limits.TRANSACTION_ID_BYTES_MAX) {
       throw BodyScan.bad(
-          "transactionId is %d UTF-8 bytes long; at most %d"
+          "transactionId is %d UTF-8 bytes long; the limit is %d bytes"
               .formatted(id.length(), Limits.TRANSACTION_ID_BYTES_MAX));
     }
     return id;
@@ -117,7 +118,7 @@ final class TraceBody {
         names.add(name);
       }
       if (names.size() > TraceRoutes.NAMES_MAX) {
-        throw BodyScan.bad("traceNames holds more than " + TraceRoutes.NAMES_MAX);
+        throw BodyScan.bad("traceNames holds more than " + TraceRoutes.NAMES_MAX + " names");
       }
     }
     return new ArrayList<>(names);

@@ -181,7 +181,7 @@ class HeadersIT extends StateCase {
     var problems =
         Map.of(
             filled(33, 0),
-            "holds more than 32",
+            "holds more than 32 entries",
             filled(1, 4_097),
             "is more than 4096 bytes",
             filled(32, 4_097),

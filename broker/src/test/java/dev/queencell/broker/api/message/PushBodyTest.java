@@ -218,10 +218,10 @@ class PushBodyTest {
     assertEquals(longest, onlyItem(item(longest, "p")).queue());
     assertEquals(longest, onlyItem(item("q", longest)).partition());
     assertEquals(
-        "bad body: items[0].queue is 256 UTF-8 bytes long; at most 255",
+        "bad body: items[0].queue is 256 UTF-8 bytes long; the limit is 255 bytes",
         refusal(items(item(longest + "x", "p"))));
     assertEquals(
-        "bad body: items[0].partition is 256 UTF-8 bytes long; at most 255",
+        "bad body: items[0].partition is 256 UTF-8 bytes long; the limit is 255 bytes",
         refusal(items(item("q", longest + "x"))));
   }
 
@@ -333,8 +333,9 @@ class PushBodyTest {
                         + "[".repeat(tooDeep)
                         + "]".repeat(tooDeep)
                         + "}"))
-            .contains("nesting deeper than 10000"));
-    assertTrue(refusal("{\"x\":" + "[".repeat(1_000_000)).contains("nesting deeper than 10000"));
+            .contains("nesting deeper than 10000 levels"));
+    assertTrue(
+        refusal("{\"x\":" + "[".repeat(1_000_000)).contains("nesting deeper than 10000 levels"));
   }
 
   @Test

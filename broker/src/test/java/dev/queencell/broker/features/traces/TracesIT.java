@@ -190,7 +190,7 @@ class TracesIT {
     }
     var body = body("t1", partitionId, "1");
     body.set("traceNames", Json.mapper().valueToTree(many));
-    refused(body, "traceNames holds more than 32");
+    refused(body, "traceNames holds more than 32 names");
     assertEquals(400, client.get(TRACES + "/names?limit=-1").status());
     assertEquals(400, client.get(TRACES + "/names?offset=100001").status());
   }

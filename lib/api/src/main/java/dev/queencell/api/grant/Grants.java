@@ -64,7 +64,7 @@ public final class Grants {
     int bytes = Json.bytes(read.json()).length;
     if (bytes > BYTES_MAX) {
       throw new IllegalArgumentException(
-          "grants is %d bytes of JSON; at most %d".formatted(bytes, BYTES_MAX));
+          "grants is %d bytes of JSON; the limit is %d bytes".formatted(bytes, BYTES_MAX));
     }
     return read;
   }

@@ -238,7 +238,7 @@ public final class JsonGrammar {
 
   private void open(int depth, boolean object, int at) {
     if (depth >= NESTING_MAX) {
-      throw bad("nesting deeper than %d at byte %d".formatted(NESTING_MAX, at));
+      throw bad("nesting deeper than %d levels at byte %d".formatted(NESTING_MAX, at));
     }
     int word = depth / Long.SIZE;
     if (word == objects.length) {

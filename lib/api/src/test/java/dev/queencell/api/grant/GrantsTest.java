@@ -88,7 +88,7 @@ class GrantsTest {
         "grants takes a list of 1 to 64 objects",
         refusal(Collections.nCopies(65, grant).toString()));
     var large = "[{'queue':'%s','ops':['produce']}]".formatted("é".repeat(2033));
-    assertEquals("grants is 4098 bytes of JSON; at most 4096", refusal(large));
+    assertEquals("grants is 4098 bytes of JSON; the limit is 4096 bytes", refusal(large));
     assertEquals(4096, Json.bytes(read(large.replaceFirst("é", "")).json()).length);
   }
 

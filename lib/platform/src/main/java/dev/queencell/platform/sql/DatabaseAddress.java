@@ -58,8 +58,8 @@ public record DatabaseAddress(String jdbcUrl, String user, String password, Path
       int own = wellFormed && parts.group(2) != null ? Integer.parseInt(parts.group(2)) : port;
       if (!wellFormed || own > PORT_MAX || hosts.size() == HOSTS_MAX) {
         settings.problem(
-            ("%s_HOST can't be used at entry %d; it takes up to %d of HOST, HOST:PORT or"
-                    + " [IPV6]:PORT, separated by commas")
+            ("%s_HOST can't be used at entry %d; it takes up to %d entries of the form HOST,"
+                    + " HOST:PORT or [IPV6]:PORT, separated by commas")
                 .formatted(prefix, hosts.size() + 1, HOSTS_MAX));
         break;
       }
