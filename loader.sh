@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the load generator against the cell, outside of its cap. Where the cell is comes from its
-# home, so that nobody types a port twice.
+# Runs the load generator against the cell, outside the cell's caps. It reads the cell's addresses from the
+# home, so that nobody has to type them.
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh"
 
@@ -8,9 +8,12 @@ usage() {
   cat <<'END'
 Usage: loader.sh [--home DIR] LOADER-OPTIONS…
 
-Runs loader.jar with the URLs and the admin token of the cell in --home (default $QUEENCELL_HOME,
-else .cell here). `loader.sh -help` lists the modes, `loader.sh -mode MODE -h` a mode's options.
-LOADER_JAVA_OPTS adds JVM flags. Before a load, the script waits until that cell has warmed up.
+Runs the load generator, loader.jar, with a cell's URLs and admin token. Before it starts a load, the
+script waits until the cell has warmed up. LOADER_JAVA_OPTS adds JVM flags.
+
+  --home DIR      the cell's data directory (default: $QUEENCELL_HOME, else .cell beside the scripts)
+  -help           list the loader's modes
+  -mode MODE -h   list the options of one mode
 
 Example: loader.sh -mode provision -tenants 10
 END

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# Empties the broker's schema and restarts the broker, so that a measured point starts cold: no
-# retained rows, no offsets, no state in memory. Tenants, plans and keys stay, and so does whatever
-# else is in the broker's database.
+# Empties the broker's schema and restarts the broker, so that a load test starts cold, without retained rows,
+# offsets or in-memory state. It keeps tenants, plans, keys, and everything else in the broker's database.
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh"
 
@@ -9,16 +8,16 @@ usage() {
   cat <<'END'
 Usage: reset-cell-db.sh [--home DIR] [--with-proxy] [--destroy-data] [--force]
 
-Stops the broker, drops its schema (queen) with all messages, and starts it again. Prints the time it
-took. Nothing else in that database is touched.
+Stops the broker, drops its schema (queen) with all messages, starts the broker again, and prints how long
+that took. Nothing else in that database is changed, and spooled messages are kept.
 
   --with-proxy    restart the proxy too, which clears its counters and caches
-  --destroy-data  even if the cell has tenants that the loader did not create, whose data is then lost
-  --force         even during a measurement, which invalidates its results
-  --home DIR      the cell's home (default $QUEENCELL_HOME, else .cell here)
+  --destroy-data  reset even if the cell has tenants that the loader did not create; their messages are lost
+  --force         reset even during a load test, which invalidates its results
+  --home DIR      the cell's data directory (default: $QUEENCELL_HOME, else .cell beside the scripts)
 
-Spooled messages stay. The script refuses if the database role does not own the schema or lacks CREATE on
-the database, or if another application's view or foreign key depends on the broker's tables.
+The script refuses to run if the database role does not own the schema or lacks CREATE on the database, or
+if another application's view or foreign key depends on the broker's tables.
 
 Example: reset-cell-db.sh --with-proxy
 END

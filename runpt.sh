@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Measures one point: runs the load generator once while a sampler outside of the cell's cap records
-# what the cell uses, and joins both into one summary.
+# Runs one load test (a point). While the load generator runs, a sampler outside the cell's caps records the
+# cell's resource usage. The script then merges both results into one summary.
 # shellcheck disable=SC2317 # traps and wait_until call functions by name
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh"
@@ -25,40 +25,41 @@ usage() {
   cat <<END
 Usage: runpt.sh [OPTIONS] OUTDIR RUN-ID -- LOADER-OPTIONS…
 
-Measures one point: runs loader.sh with LOADER-OPTIONS against the running cell, and samples the cell's
-resource usage once per second.
+Runs one load test (a point) against the running cell. It starts the load generator, loader.sh, with
+LOADER-OPTIONS, and samples the cell's resource usage once per second.
 
-  --home DIR          the cell's home (default \$QUEENCELL_HOME, else .cell here)
-  --shape NAME        begin with the options of a standard load, and create its tenants
+  --home DIR          the cell's data directory (default: \$QUEENCELL_HOME, else .cell beside the scripts)
+  --shape NAME        use a standard workload, and create its tenants; LOADER-OPTIONS override its options
   --report            also write OUTDIR/report.html, as tools/report.sh does
   --force             measure even on a busy machine
 
-Thresholds; a figure that can't be measured crosses its own:
-  --rate-held                    the rate must be held
-  --p99-limit-ms MS              the highest p99 latency; at a fixed rate, 97% must also arrive
-  --growth-limit-mib MIB         the database's largest growth an hour, over the last third of a load
-                                 of at least 120 s and twice the retention
-  --memory-growth-limit-mib MIB  the same for the broker's memory, without page cache
+Thresholds (a figure that can't be measured counts as exceeding its threshold):
+  --rate-held                    the cell must sustain the requested rate
+  --p99-limit-ms MS              the maximum p99 latency; at a fixed rate, 97% of the messages must also arrive
+  --growth-limit-mib MIB         the database's maximum growth per hour, measured over the last third of the
+                                 load; the load must last at least 120 s, and at least twice the retention
+  --memory-growth-limit-mib MIB  the same limit for the broker's memory, excluding the page cache
 
 $(shape_usage)
 
-Writes to OUTDIR:
-  RUN-ID.summary.json   the results, over the steady window (without ramp and drain)
-  RUN-ID.json …         the loader's own record (see loader.sh -help)
-  RUN-ID.stdout         all that the loader printed
-  RUN-ID.shape.txt      caps in force, processes, settings, load average before and after
-  RUN-ID.cpu.csv        CPU, throttling, memory, pressure and IO of every process and the slice
-  RUN-ID.threads.csv    CPU of the services' threads, and of the backend that writes the commits
-  RUN-ID.pg.csv         PostgreSQL's counters; .waits.csv: its backends' wait events
-  RUN-ID.metrics.csv    the broker's and the proxy's own metrics
-  RUN-ID.statements.csv what each statement cost (a cell brought up with PGSS=1)
+Files in OUTDIR:
+  RUN-ID.summary.json   the results for the time at the full rate, excluding ramp-up and drain
+  RUN-ID.json …         the loader's results (see loader.sh -help)
+  RUN-ID.stdout         the loader's output
+  RUN-ID.shape.txt      the cell's caps, processes and settings, and the load average before and after
+  RUN-ID.cpu.csv        CPU, throttling, memory, pressure and I/O of each process and of the whole cell
+  RUN-ID.threads.csv    CPU of the services' threads, and of the PostgreSQL backend that writes the commits
+  RUN-ID.pg.csv         PostgreSQL's counters
+  RUN-ID.waits.csv      the wait events of PostgreSQL's backends
+  RUN-ID.metrics.csv    the metrics of the broker and the proxy
+  RUN-ID.statements.csv the cost of each SQL statement, if the cell was started with PGSS=1
 
-The script refuses to start if other programs use more than 10% of the machine's CPUs during a check
-of two seconds, or while a point runs on any cell of the machine. --force (or QUEENCELL_FORCE_POINT=1)
-measures anyway, and notes that in the record.
+The script refuses to start if other programs use more than 10% of the machine's CPUs during a two-second
+check, or while another point runs on any cell of the machine. With --force or QUEENCELL_FORCE_POINT=1, it
+measures anyway, and notes that in the results.
 
-Exit codes: 0 passed, 1 no cell or a busy machine, 2 wrong command line, 3 the verdict is FAIL,
-4 a threshold was crossed, 130 interrupted. If the loader rejects its options or exits before the load,
+Exit codes: 0 passed, 1 no cell or a busy machine, 2 invalid command line, 3 the verdict is FAIL,
+4 a threshold was exceeded, 130 interrupted. If the loader rejects its options or exits before the load,
 no files remain and the RUN-ID can be reused.
 
 Example: runpt.sh --shape s1 --p99-limit-ms 250 out s1-2000 -- -rate 2000 -duration 45

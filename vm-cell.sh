@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Brings a cell up, changes it, shows it and takes it down. See -h; the parts are in tools/lib/.
+# Starts, changes, inspects and stops a cell. See -h; the implementation is in tools/lib/.
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.sh"
 
@@ -7,94 +7,138 @@ usage() {
   cat <<'END'
 Usage: vm-cell.sh try|up|down|rollback|status|logs|psql|backup [OPTIONS]
        vm-cell.sh dev [--plan CODE] [--home DIR] [--port-base N] [--build|--no-build] [--prepare] [-- COMMAND…]
+       vm-cell.sh --version
 
-  dev      run a cell for development, with a tenant and the API key in $QUEEN_KEY (default: a random
-           one), until Ctrl-C; with a command, run it against the cell, and exit with its status;
-           the data is deleted at the end, unless --home names a folder for it
-  try      up (a new cell gets 1 CPU and 4 GiB), create tenants, run one measurement, print the verdict
-           and the console's URL; takes the options of up; exit 3 when the verdict is FAIL
-  up       build what is missing, start the five processes under one cap, return when they serve;
-           on a cell that is up: change only what differs (caps, --enforce, settings, secrets, jars),
-           while the tenants' port stays open
-  down     stop them in reverse order; the data stays
-  rollback after a failed upgrade: restore the data from before it, for the previous release
-  status   caps in force, processes, settings; exit 0 healthy, 3 unhealthy, 4 not running
-  logs     [UNIT] one unit's log, or the end of every one
-  psql     [pg|statepg] an SQL session on a database of the cell
-  backup   DIR dump the running cell into a new folder of DIR, which --restore and tenant.sh restore read;
-           with an archive, also take a base backup, and prune the archive
+Runs a cell: one Queen Cell installation, which consists of the broker, the proxy, the tenant-state service
+and two PostgreSQL servers. The five processes share one CPU limit and one memory limit (the caps).
 
-Options
-  --cell-cpus N      CPUs for the whole cell, fractions allowed, 0 = no cap      (up; default 2)
-  --cell-mem G       GiB of memory for the whole cell, 0 = no cap                (up; default 8)
-                     both defaults shrink to fit the machine; --cell-cpus 0 alone removes
-                     the memory cap too
-                     an up without them reuses the caps that the home remembers
-  --enforce 0|1      requests over a plan limit: 0 counts them, 1 refuses them   (up; default 1)
-  --targets MODE     calls of tenants' HTTP endpoints: off, public or trusted    (up; default off)
-  --cap HOW          auto, systemd, cgroup or none                               (up; default auto)
-  --pg WHERE         embedded, system or postgres://USER:PASSWORD@HOST:PORT/DB   (up; default embedded)
-                     or set QUEENCELL_PG, which keeps the URL out of the process list
-                     a URL may have comma-separated hosts, and ?sslmode=MODE&sslrootcert=FILE
-  --state-pg WHERE   the tenant state: embedded or such a URL                    (up; default embedded)
-                     or in QUEENCELL_STATE_PG
-  --listen ADDRESS   where the proxy listens; 0.0.0.0 is all interfaces          (up; default 127.0.0.1)
-                     a new address beyond loopback needs TLS or --no-tls
-  --tls-cert FILE, --tls-key FILE, --no-tls
-                     TLS at the proxy, in PEM; renewed files are picked up       (up; default none)
-  --public-url URL   where tenants reach the cell: the base of links in emails,  (up; default none)
-                     and a host name that all tenants share
-  --capacity N       the number of clusters at which the cell takes no new ones  (up; default no limit)
+Commands
+  dev          Run a development cell with one tenant until Ctrl-C. With a COMMAND, run that against the
+               cell and exit with its status. The data is deleted at the end, unless you pass --home.
+  try          Start a cell, create tenants, run one load test, and print its verdict and the console's URL.
+               It deletes no data, and leaves the cell running.
+  up           Build what is missing, start the five processes, and return when they are ready.
+               On a running cell, apply only the changes to caps, --enforce, settings, secrets and jars.
+               The tenants' port stays open meanwhile.
+  down         Stop the processes in reverse order, and keep the data.
+  rollback     After a failed upgrade, restore the data from before it, so that the previous release can run.
+  status       Show the current caps, the processes and the settings.
+  logs [UNIT]  Print the log of one process, or the last lines of every log.
+  psql [pg|statepg]
+               Open an SQL session on the messages' database (pg, the default) or the tenant state (statepg).
+  backup DIR   Dump the running cell into a new folder of DIR, for up --restore or tenant.sh restore.
+               With WAL archiving, also take a base backup and prune the archive.
+
+Options of every command
+  --home DIR          the cell's home (its data directory); default: $QUEENCELL_HOME, else .cell beside the scripts
+  -h, --help          print this help
+
+Options of up and try: resources
+  --cell-cpus N       CPUs for the whole cell, fractions allowed; 0 = no cap        (default 2; try: 1)
+  --cell-mem G        GiB of memory for the whole cell; 0 = no cap                  (default 8; try: 4)
+                      The defaults apply to a new cell, and shrink to fit the machine. An existing cell keeps
+                      its last caps. --cell-cpus 0 without --cell-mem removes both caps.
+  --cap HOW           what enforces the caps: auto, systemd, cgroup or none         (default auto)
+
+Options of up and try: tenants
+  --enforce 0|1       1 refuses requests over a plan's limit, 0 only counts them    (default 1)
+  --targets MODE      which targets (tenants' webhooks) the cell may call: off,     (default off)
+                      public (HTTPS at public addresses) or trusted (any address)
+  --capacity N        the maximum number of clusters in this cell; a cluster is a   (default: no limit)
+                      tenant's namespace of queues
+  --cell NAME         the name under which a new cell is registered                 (default bench)
+  --replace-brokers   unregister the cell's other brokers
+
+Options of up and try: databases
+  --pg WHERE          the PostgreSQL server for the messages                        (default embedded)
+                        embedded   the cell runs the server that is bundled with it
+                        system     the cell runs the PostgreSQL that is installed on this machine
+                        postgres://USER:PASSWORD@HOST:PORT/DB
+                                   an existing server; the URL may list several hosts, separated
+                                   by commas, and may end in ?sslmode=MODE&sslrootcert=FILE
+  --state-pg WHERE    the server for the tenant state: embedded or such a URL       (default embedded)
+                      To keep a URL out of the process list, set QUEENCELL_PG or QUEENCELL_STATE_PG instead.
+
+Options of up and try: network
+  --port-base N       use the six ports from N                                      (default: the standard ports)
+  --listen ADDRESS    the proxy's address; 0.0.0.0 = all interfaces                 (default 127.0.0.1)
+                      A new address other than loopback requires TLS or --no-tls.
+  --tls-cert FILE, --tls-key FILE
+                      the proxy's TLS certificate and key, in PEM; the proxy        (default: no TLS)
+                      reloads them when they are renewed
+  --no-tls            serve plain HTTP
+  --public-url URL    the URL at which tenants reach the cell; links in emails      (default: none)
+                      start with it, and all tenants share its host name
   --listen-broker ADDRESS
-                     where the broker listens, without TLS                       (up; default 127.0.0.1)
-  --broker-auth 0|1  1: the broker's port needs secrets/broker-token; 0: open    (up; default 1)
-  --cell NAME        a new cell's name in the tenant state                       (up; default bench)
-  --replace-brokers  unregister the cell's other brokers                         (up)
-  --archive DIR|off  archive the WAL in DIR, so that a restore loses a minute    (up; default off)
-  --restore DIR      create a cell from a backup, or from the newest one in DIR  (up)
-                     a rehearsal, on another --port-base, unless with --take-over
-  --take-over        a restored cell replaces its original: it gets its ports,   (up)
-                     addresses, TLS, mail, targets and archive; given options win
-  --until WHEN       with --restore: latest or a time replays the archive, and   (up)
-                     backup does not; required if the backup names an archive
-  --from-archive DIR with --restore: where the archive is, if it has moved       (up)
-  --source-of SLUG   with --restore: start only a broker, for tenant.sh restore  (up)
-  --without-key      start even if some payloads can't be decrypted              (up)
-  --home DIR         where everything of the cell lives     (default $QUEENCELL_HOME, else .cell here)
-  --port-base N      first of six ports                     (up; default: the usual ports)
-  --build|--no-build always or never build the jars         (up; default: when older than the sources)
-  --no-way-back      upgrade without a copy of the data     (up)
-  --warm             also wait for the JIT warm-up          (up)
-  --force            even during a measurement, which invalidates its results         (up, down)
-  --rate N           messages per second                    (try; default 1000)
-  --seconds N        length of ramp-up, and of measurement  (try; default 20)
-  --plan CODE        the tenant's plan; free has the limits of production  (dev; default bench)
-  --prepare          only prepare what speeds up later starts              (dev)
-  --purge            delete all tenants, messages, secrets  (down; take a backup first)
-  --keep N           delete this home's backups in DIR but the newest N (backup; default all stay)
-  --json             print JSON                             (status)
-  --follow           keep printing                          (logs)
-  --version          the release of these scripts; status shows that of the running cell
-  -h, --help         this text
+                      the broker's address; the broker has no TLS                   (default 127.0.0.1)
+  --broker-auth 0|1   1 requires the token in secrets/broker-token on the broker's  (default 1)
+                      port, 0 turns authentication off
+
+Options of up and try: WAL archiving and restore
+  --archive DIR|off   archive the WAL in DIR for point-in-time recovery, so that    (default off)
+                      a restore loses only about the last minute
+  --restore DIR       create a cell from a backup, or from the newest backup in DIR. Without --take-over, the
+                      result is a rehearsal (a test restore), which needs another --port-base than the original.
+  --take-over         make the restored cell replace the original, with the original's ports, addresses, TLS,
+                      mail, targets and archive. Your other options override those.
+  --until WHEN        with --restore: the recovery target, which is required if the cell had a WAL archive.
+                      'latest' or a time replays the archived WAL; 'backup' restores only the backup.
+  --from-archive DIR  with --restore: the location of the archive, if it has moved
+  --source-of SLUG    with --restore: start only a broker, from which tenant.sh restore copies that cluster
+  --without-key       start even if some payloads can't be decrypted
+
+Options of up and try: startup
+  --build|--no-build  always or never build the jars; by default, they are built if the sources are newer
+  --no-way-back       upgrade without first copying the data, which rollback needs
+  --warm              also wait for the JIT warm-up; without it, try skips the warm-up and the ahead-of-time caches
+  --force             proceed even during a load test, which invalidates its results
+
+Options of try
+  --rate N            messages per second                                           (default 1000)
+  --seconds N         the length of the ramp-up, and of the measurement after it    (default 20)
+
+Options of dev, which also takes --port-base, --build and --no-build
+  --plan CODE         the tenant's plan; 'free' has production limits               (default bench)
+  --prepare           only create the caches that speed up later starts
+
+Options of the other commands
+  --purge             down: delete all tenants, messages and secrets; take a backup first
+  --force             down: stop even during a load test, which invalidates its results
+  --json              status: print JSON
+  --follow            logs: keep printing new lines
+  --keep N            backup: delete this home's backups in DIR, except the newest N (default: keep all)
+
+--version prints the release of these scripts, and status shows the release of the running cell.
 
 up waits for a crash recovery or a migration as long as it makes progress, and fails after 60 s without
-any. If up is killed, the next up resumes with its options. Where .cell can't lie beside the scripts, the
-default home is under /var/lib/queencell for root, and under ~/.local/state/queencell for other users.
-try deletes no data, and leaves the cell running; without --warm it skips the warm-up and the caches.
+progress. If up is killed, the next up resumes with the same options.
 
-dev serves the API at port 6711, or at N+4 with --port-base N; with a command it picks free ports. The
-command gets QUEEN_URL, QUEEN_KEY, the AWS variables of an SQS client, and the cell's address in no_proxy.
-It gets SIGINT and SIGTERM too, and is killed 8 s after SIGTERM.
+If .cell can't be placed beside the scripts, the default home is under /var/lib/queencell for root, and under
+~/.local/state/queencell for other users.
 
-Exit codes: 0 done, 1 failed, 2 wrong command line or an unreadable settings file or certificate, 130 try
-was interrupted. up exits with 3 if the cell runs but a process is unhealthy. dev with a command exits
-with 127 if there is no such program, and with 128 plus the number of a signal that stopped dev.
+dev serves the API on port 6711, or on port N+4 with --port-base N. The tenant's API key is $QUEEN_KEY, or a
+random key if that is not set. With a COMMAND, dev picks free ports, and sets QUEEN_URL, QUEEN_KEY, the AWS
+variables for an SQS client, and the cell's address in no_proxy. The command also receives SIGINT and SIGTERM,
+and is killed 8 s after SIGTERM.
 
-Environment: JAVA_HOME; QUEENCELL_HOME; QUEENCELL_USER, whom the services run as when root starts
-them (default queencell, created if missing); PGSS=1 preloads pg_stat_statements at up;
-QUEENCELL_AOT=0 starts the JVMs without their ahead-of-time caches; QUEENCELL_PATIENCE=N multiplies
-every timeout, for a slow machine; QUEENCELL_INSTALL=0 forbids installing a missing JDK, Maven
-or pg_dump into the cache.
+Exit codes
+  0      success; for status, the cell is healthy
+  1      the command failed
+  2      the command line is invalid, or a settings file or certificate can't be read
+  3      up, status: the cell runs, but is unhealthy; try: the verdict is FAIL
+  4      status: the cell is not running
+  127    dev: the COMMAND does not exist
+  128+N  dev with a COMMAND: signal N stopped dev
+  130    try was interrupted
+
+Environment
+  JAVA_HOME             the JDK to use
+  QUEENCELL_HOME        the default of --home
+  QUEENCELL_USER        the user that runs the services when root starts them (default queencell, created if missing)
+  PGSS=1                up preloads pg_stat_statements
+  QUEENCELL_AOT=0       start the JVMs without their ahead-of-time caches
+  QUEENCELL_PATIENCE=N  multiply every timeout by N, for a slow machine
+  QUEENCELL_INSTALL=0   never install a missing JDK, Maven or pg_dump into the cache
 
 Example: vm-cell.sh up --cell-cpus 2 --cell-mem 8
 END

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Installs what the tests need and this machine lacks: Debian packages (as root, with apt-get), and the release of
-# PostgreSQL's programs that POSTGRES_TO_INSTALL names, into QUEENCELL_PG_PROGRAMS.
+# Installs the missing tools that the tests need. As root, it installs Debian packages with apt-get. If POSTGRES_TO_INSTALL
+# names a PostgreSQL release, it installs that release's programs into QUEENCELL_PG_PROGRAMS.
 set -euo pipefail
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.."
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Packs the built jars. All formats hold one tree: the scripts as they lie in the repository, lib/ with the
-# jars, and runtime/, by which the scripts know that they are a package.
+# Packages the built jars. Every format holds the same tree: the scripts in the repository's layout, lib/ with the
+# jars, and runtime/ with the Java runtime. The scripts detect that they run from a package by runtime/.
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh"
 PACKAGING=$QUEENCELL_ROOT/packaging
@@ -16,16 +16,18 @@ usage() {
   cat <<'END'
 Usage: packaging/build.sh [OPTIONS] tar|deb|image…
 
-Packs the jars as they are built. `mvn -Pdist -DskipTests package -Ddist='WORDS'` builds jars, licences
-and SBOM, and then runs this script with the WORDS. Fails for a bundled part without a licence; the texts that
-no jar holds come from Debian packages, which apt-get downloads (packaging/licenses.txt).
+Packages the jars that are already built. To build the jars, the licences and the SBOM first, run
+`mvn -Pdist -DskipTests package -Ddist='WORDS'`, which then calls this script with WORDS as its arguments.
 
-  --out DIR       where the packages and SHA256SUMS go        (default packaging/target/dist)
-  --jmods DIR     the jmods of a JDK of the same release for another processor: packs for that one
-  --base FILE     the image's system, a tar with glibc, Bash and coreutils
-                                                              (default: Debian 12, made by mmdebstrap)
-  --version TEXT  the version in the packages' names          (default: that of pom.xml)
-  --trial         for tests: fast compression, and neither licences nor SBOM
+The script fails if a bundled component has no licence. Licence texts that are not in a jar come from Debian
+packages, which apt-get downloads (see packaging/licenses.txt).
+
+  --out DIR       the folder for the packages and SHA256SUMS  (default packaging/target/dist)
+  --jmods DIR     package for another CPU architecture; DIR has the jmods of the same JDK release for it
+  --base FILE     the image's base system: a tar archive with glibc, Bash and coreutils
+                                                              (default: Debian 12, built by mmdebstrap)
+  --version TEXT  the version in the packages' names          (default: the version in pom.xml)
+  --trial         for tests: compress quickly, and leave out the licences and the SBOM
 
 Example: packaging/build.sh tar deb
 END

@@ -1,8 +1,11 @@
 #!/usr/bin/env bash
-# Runs every test: builds once, then runs the Java tests of each module, the tests of the scripts and
-# the check of the formatting side by side. Installs only a missing JDK or Maven. QUEENCELL_TEST_JOBS=N runs N jobs at once.
-# `--since REF` runs only what the changes since that commit reach; with `--list` it only says what that is.
-# `--gate` leaves out the tests tagged @Breadth, as .ci/run does. `--only JOB|JOB…` runs only these jobs, and `--no-build` uses the last build.
+# Runs every test. It builds once, and then runs each module's Java tests, the scripts' tests and the format checks as
+# parallel jobs. It installs nothing but a missing JDK or Maven. QUEENCELL_TEST_JOBS=N runs N jobs at once.
+#
+#   --since REF      run only the tests that the changes since that commit affect; with --list, only list them
+#   --gate           skip the tests tagged @Breadth, as .ci/run does
+#   --only JOB|JOB…  run only these jobs
+#   --no-build       use the last build
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
 source tests/runner/jobs.sh

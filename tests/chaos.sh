@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Verified load while faults are brought on, one after the other; ends with the loader's verdict.
-# chaos.jar conducts the run; this script starts and signals the processes that it asks for.
+# Runs a verified load while it injects one fault after another, and ends with the loader's verdict.
+# chaos.jar controls the run; this script starts and signals processes on its behalf.
 # shellcheck disable=SC2153,SC2317 # parts set variables; traps and serve_requests call functions by name
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh"
@@ -35,37 +35,37 @@ again, and prints the recovery time. Finally it prints verdicts for the loader, 
 retry, and for a queue that is read only at the end.
 
   --cell-cpus N, --cell-mem G, --cap HOW, --port-base N
-                   bring up a cell for this run, as vm-cell.sh up does, and remove it afterwards; without
-                   any of these the running cell of --home is used as it is
+                   start a new cell for this run, as vm-cell.sh up does, and remove it afterwards;
+                   without any of these options, the script uses the running cell in --home
   --destroy-data   use the running cell even if it has real tenants, which is refused by default
-  --standby HOW    sync or async: bring up a cell on a primary and such a standby; the faults are then
-                   failovers, unless --faults names others
-  --home DIR       the cell's home   (default $QUEENCELL_HOME, else .cell; temporary for a new cell)
-  --out DIR        where records go  (default chaos-UNIXTIME here)
-  --modes LIST     loads that run side by side: cloud (through the proxy), order, app (straight to the
-                   broker)                                                     (default cloud,order)
+  --standby HOW    start a new cell on a primary and a standby, whose replication is sync or async;
+                   the faults are then failovers, unless --faults names others
+  --home DIR       the cell's data directory (default $QUEENCELL_HOME, else .cell; temporary for a new cell)
+  --out DIR        the folder for the results (default chaos-UNIXTIME in the current folder)
+  --modes LIST     the loader's modes that run concurrently: cloud (through the proxy), order and app
+                   (directly to the broker)                                    (default cloud,order)
   --rate N         messages/s of cloud and app                                          (default 50)
   --faults LIST    inject only these faults; --list names all
   --minutes N      inject random faults for N minutes, instead of each once in a fixed order
   --seed N         seed of the random faults                        (default: random, and printed)
-  --slot S         seconds of load per fault of the fixed order                         (default 30)
+  --slot S         seconds of load per fault, in the fixed order                        (default 30)
   --hold S         how long a pause, cut, stall, delay or full disk lasts                (default 5)
-  --long S         the same for long-*, forgotten-transaction and freeze-primary; twice
-                   for standby-away                                                     (default 70)
+  --long S         how long the faults long-*, forgotten-transaction and freeze-primary
+                   last; standby-away lasts twice as long                               (default 70)
   --recovery S     maximum wait until the cell is healthy                              (default 120)
   --no-build       as for vm-cell.sh up
-  --list           names the faults
-  -h, --help       this text
+  --list           list the faults
+  -h, --help       print this help
 
 Faults
   kill-UNIT, pause-UNIT  kill -9 or SIGSTOP of that process
   kill-backend           kill -9 of the broker's session in PostgreSQL, which then restarts all sessions
   stop-pg                an immediate stop of PostgreSQL
   delay, stall, cut      the connection from broker to PostgreSQL is slow, silent or reset (new cell only)
-  full-disk              a file takes every free block (new cell only; needs root and a loop device)
+  full-disk              a file fills the whole disk (new cell only; needs root and a loop device)
   long-*                 a pause, stall or cut that outlasts the request timeouts
   forgotten-transaction  an idle transaction in each database holds a snapshot and read locks, as a dump
-                         does; messages must come through before it ends
+                         does; messages must be delivered before it ends
 With --standby, the script is the failover manager, and restores replication after each fault:
   switchover             the primary shuts down cleanly, and the standby is promoted
   kill-primary           kill -9 of the primary; the standby is promoted after --hold
@@ -74,9 +74,9 @@ With --standby, the script is the failover manager, and restores replication aft
   stale-standby          the standby is stopped for --hold, the primary killed, and the standby promoted;
                          with async this loses commits, and the exit code is 3
 
-Writes to --out the files of a point named chaos (see runpt.sh -h), events.csv and events.json.
+The folder --out gets events.csv, events.json, and the files that runpt.sh writes for the RUN-ID chaos.
 Exit codes: 0 no message lost and the cell recovered from every fault; 1 set-up failed, the cell did not
-recover, or the time ran out before a fault of the fixed order; 2 bad options; 3 a verdict is FAIL;
+recover, or the time ran out before every fault of the fixed order had run; 2 invalid options; 3 a verdict is FAIL;
 130 interrupted.
 
 Example: tests/chaos.sh --cell-cpus 1 --cell-mem 4

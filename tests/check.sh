@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Checks a clone on any Linux machine, without root: builds the jars, and runs the unit tests, the main integration tests
 # on a real PostgreSQL, and one whole cell under load. Installs a missing JDK or Maven as vm-cell.sh does.
-# `--quick` only compiles, and runs the classes named *Test, which need no database and no cell: unit tests, the
-# simulation, the architecture tests and the repository's lint.
+# `--quick` builds no jars, and runs only the classes named *Test, which need no database and no cell. Those are the unit
+# tests, the simulation, the architecture tests and the repository's lint.
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
 source tests/runner/jobs.sh

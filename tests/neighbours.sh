@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs quiet tenants beside each kind of heavy neighbour, and says whether they notice. The loader's
-# mode `neighbours` does the work; this script provides a cell that enforces limits, and the report.
+# Runs quiet tenants beside each kind of noisy neighbour, and reports whether they are affected. The loader's
+# mode `neighbours` does the work; this script provides a cell that enforces limits, and writes the report.
 # shellcheck disable=SC2317 # take_options calls usage
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh"
@@ -9,14 +9,14 @@ usage() {
   cat <<'END'
 Usage: tests/neighbours.sh [OPTIONS] [KIND…]
 
-For each kind of heavy neighbour, or the named ones: creates one tenant or twenty on a stock plan, lets them
-load the cell, and meanwhile measures three quiet tenants. Prints a line per kind and a verdict, and writes
-neighbours.json and report.html. The script deletes its own tenants afterwards, and touches no others.
-All kinds together take about 15 minutes.
+Tests the isolation from noisy neighbours. Each KIND is one scenario, and by default all of them run, which takes
+about 15 minutes. A scenario creates one or more heavy tenants on a built-in plan, and lets them load the cell while
+it measures three quiet tenants. The script prints one line per kind and a verdict, and writes neighbours.json and
+report.html. Afterwards it deletes the tenants that it created, and no others.
 
-  --list              only print the kinds
+  --list              only list the kinds
   --seconds N         length of each kind's load                        (default 10)
-  --p99-ms MS         the highest p99 that a quiet tenant may have      (default 250)
+  --p99-ms MS         the limit for a quiet tenant's p99 latency        (default 250)
   --second-cell SLUG  a registered cell, for move-in and move-out       (default: both are skipped)
   --out DIR           output directory                      (default: a new folder in out/)
 
@@ -26,20 +26,20 @@ A neighbour's rate limits are lifted while it builds up its backlog. Some kinds 
   delays, dlq-chain        the neighbour's partitions stay within its limits
   move-tasks               the neighbour's stored data does not grow
 
-hanging-targets is skipped unless the cell was brought up with --targets trusted.
+hanging-targets is skipped unless the cell was started with --targets trusted.
 
 To prepare --second-cell second, beside a running cell:
   ./vm-cell.sh up --cell-cpus 1 --cell-mem 2 --home /var/tmp/second --port-base 7000
   tools/tenant.sh cell second http://127.0.0.1:7003 --capacity 0
 
-Cell options, as for vm-cell.sh. A running cell with these caps and --enforce 1 is used as it is, with TLS
-if it has TLS. Otherwise the script starts the cell, and afterwards stops it or restores its former options:
+Cell options, as for vm-cell.sh. If the cell is running with these caps and --enforce 1, it is used unchanged,
+with its TLS settings. Otherwise the script starts it, and afterwards stops it or restores its options.
   --cell-cpus N --cell-mem G --cap HOW --pg WHERE --home DIR --port-base N --build|--no-build
-  --keep-up           leave the cell running as it was measured
-  --destroy-data      use the cell even if it has real tenants; by default such a cell is left alone,
-                      and a temporary cell with the same caps, TLS and plans is measured
+  --keep-up           leave the cell running, with the settings of the measurement
+  --destroy-data      use the cell even if it has real tenants; by default, the script leaves such a cell
+                      alone, and measures a temporary cell with the same caps, TLS and plans
 
-Exit codes: 0 passed, 1 error, 2 wrong command line, 3 a quiet tenant had an error or a p99 above the
+Exit codes: 0 passed, 1 error, 2 invalid command line, 3 a quiet tenant had an error or a p99 above the
 limit, 130 interrupted.
 
 Example: tests/neighbours.sh --cell-cpus 1 --cell-mem 2

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs one Java test class, or one of its methods, without the checks of formatting and Error Prone; or one
-# file of the scripts' tests, on the jars that are built:
+# Runs one Java test class or method, without the format check and Error Prone. It can also run one file of the
+# scripts' tests, against the jars that are already built:
 #
 #   tests/one.sh [MODULE] CLASS[#METHOD] [-DNAME=VALUE…]
 #   tests/one.sh NAME.bats [BATS-OPTION…]

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A loaded cell on three servers under Patroni, through a switch in order and a killed leader.
+# Loads a cell on three PostgreSQL servers under Patroni, during a planned switchover and a failover.
 # shellcheck disable=SC2317 # traps and wait_until call functions by name
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh"
@@ -14,19 +14,20 @@ usage() {
   cat <<'END'
 Usage: tests/patroni.sh [--rate N] [--seconds S] [--port-base N] [--out DIR]
 
-Starts etcd, three PostgreSQL servers under Patroni with synchronous_mode_strict, and a cell whose messages
-and tenants live there, over verified TLS. Under load through the proxy, Patroni switches the leader in
-order; then the leader and its Patroni are killed, and the others elect a new one.
+Starts etcd, three PostgreSQL servers under Patroni with synchronous_mode_strict, and a cell that stores its
+messages and tenants there, over verified TLS. While a load runs through the proxy, Patroni performs a planned
+switchover. Then the script kills the leader and its Patroni, and the other servers elect a new leader.
 
-Needs built jars, and on PATH: patroni and patronictl with the etcd3 driver, etcd, openssl, and PostgreSQL
-16 or newer with psql and pg_basebackup. Started by root, the services' user must be able to run them.
+The script needs the built jars, and these programs on the PATH: patroni and patronictl with the etcd3 driver,
+etcd, openssl, and PostgreSQL 16 or newer with psql and pg_basebackup. If root runs the script, the services'
+user must be able to run those programs.
 
   --rate N       messages/s                 (default 500)
-  --seconds S    of load                    (default 180)
-  --port-base N  first of 14 ports          (default 27000)
-  --out DIR      records and logs           (default patroni-UNIXTIME here)
+  --seconds S    the length of the load     (default 180)
+  --port-base N  use the 14 ports from N    (default 27000)
+  --out DIR      for results and logs       (default patroni-UNIXTIME in the current folder)
 
-Exit codes: 0 every verdict is PASS; 1 set-up or a failover failed; 2 bad options; 3 a verdict is FAIL.
+Exit codes: 0 every verdict is PASS; 1 set-up or a failover failed; 2 invalid options; 3 a verdict is FAIL.
 
 Example: tests/patroni.sh --rate 500
 END

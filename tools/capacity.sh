@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# Climbs a ladder over the number of tenants, one measured point each, and says how many fit into the
-# cell for a year and what one costs. `measure.jar capacity` decides which point comes next and what the
-# points say together; this script runs the points.
+# Runs load tests with more and more tenants, and reports how many tenants the cell can host for a year and what
+# one costs. `measure.jar capacity` chooses the next test and evaluates the results; this script runs the tests.
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
@@ -20,40 +19,54 @@ usage() {
   cat <<END
 Usage: tools/capacity.sh [OPTIONS] [-- LOADER-OPTIONS…]
 
-Finds how many tenants of one plan fit into the cell. Raises the number of tenants, with limits
-enforced, until a step fails; then tries numbers in between. Tenants arrive during the ramp, each with
-its own connections, and latency counts from the first second. A step passes when every message is
-delivered, no request is shed, refused or fails, and p99 is within the limit for all messages and for
-99% of the tenants. Prints how many tenants fit for a year, by CPU, memory and disk, and the cost per
-tenant, and writes report.html. The tenants that the script creates stay in the cell.
+Finds how many tenants of one plan fit into the cell. With plan limits enforced, it raises the number of
+tenants step by step until a step fails, and then tries numbers in between. It prints how many tenants fit
+for a year by CPU, by memory and by disk, and the cost per tenant. It also writes report.html. The tenants
+that it creates stay in the cell.
 
-A tenant's cost covers all five processes. Memory is what the kernel charges, with the page cache. Disk
-covers both databases, and assumes consumers that keep up and messages of the loader's size, kept for the
-plan's default retention, or else up to its quota. The cell's own disk includes the WAL and the first
-watermark. The price is divided in proportion to CPU. The loader needs a file descriptor for each connected
-tenant, and another for each that sends; with TLS, three times as many. With -- -crowd=false the tenants
-share one connection pool, and latencies exclude the ramp.
+Tenants arrive during the ramp-up, each with its own connections, and latency counts from the first second.
+With -- -crowd=false, the tenants share one connection pool instead, and latencies exclude the ramp-up.
+The loader needs one file descriptor for each connected tenant, and another for each tenant that sends.
+With TLS, it needs three times as many.
 
---quick ends within $QUICK_MINUTES minutes, and prints the number and its precision, without costs or disk. It empties
-and warms the broker only for the first point, creates each step's queues in an unmeasured run, narrows the gap to 12%,
-and repeats the lowest failed step. When the time is up, it reports the gap so far. A build of the jars
-counts, but is not interrupted. A step after a failed one gets new queues, so that it inherits no backlog.
+A step passes if:
+  - every message is delivered,
+  - no request is shed, is refused or fails, and
+  - the p99 latency is within the limit, both over all messages and for 99% of the tenants.
 
+A tenant's cost covers all five processes:
+  - Memory is what the kernel charges, including the page cache.
+  - Disk covers both databases. It assumes that consumers keep up, and that messages have the loader's size.
+    Messages are kept for the plan's default retention, or without one, up to the plan's quota. The cell's
+    fixed share of the disk includes the WAL, and the free space that its first watermark requires.
+  - The price is divided in proportion to CPU.
+
+--quick ends within $QUICK_MINUTES minutes, and prints the number of tenants and its precision, but not costs or disk.
+  - It empties and warms up the broker only for the first step.
+  - It creates each step's queues in an unmeasured run. A step after a failed one gets new queues, so that it
+    inherits no backlog.
+  - It narrows the gap between pass and failure to 12%, and repeats the lowest failed step.
+  - When the time is up, it reports the gap so far. A build of the jars counts towards the time, but is not
+    interrupted.
+
+Options:
   --quick             search with a time limit; the defaults become --seconds $QUICK_SECONDS --refine 10
   --minutes N         the time limit of --quick                         (default $QUICK_MINUTES)
   --tls-cert FILE --tls-key FILE
-                      TLS for a new cell; an existing cell is measured with the TLS that it has
+                      TLS for a new cell; an existing cell keeps its TLS settings
   --plan CODE         the tenants' plan, which sets their rates         (default free)
   --p99-ms MS         the limit for the p99 latency                     (default 250)
   --price AMOUNT      the cell's monthly price
-  --disk GIB          the disk to plan for     (default: what is free for the cell's own PostgreSQL)
-  --target WHAT       proxy, broker or both                             (default proxy)
-  --mix SHARES        percentages of the tenants            (default idle=90,active=9,limit=1)
-                      silent: no connection; idle: a consumer waits; active: sends at 60% of
-                      the plan's rate limit; limit: sends at the rate limit
+  --disk GIB          the disk size to plan for    (default: the free space of the cell's own PostgreSQL)
+  --target WHAT       where to send the load: proxy, broker or both     (default proxy)
+  --mix SHARES        the percentage of tenants of each kind            (default idle=90,active=9,limit=1)
+                        silent  has no connection
+                        idle    has one waiting consumer
+                        active  sends at 60% of the plan's rate limit
+                        limit   sends at the rate limit
   --tenant-rate N     messages/s of an active tenant, instead of those 60%
   --tenants A,B,C     the number of tenants in each step; replaces the next four options
-  --from A --to B     the first and the last step                       (default 1000, 16000)
+  --from A --to B     the tenants in the first and the last step        (default 1000, 16000)
   --factor F          multiply the tenants by F for each step           (default 2)
   --step N            add N tenants for each step
   --refine N          extra steps between the last pass and the failure (default 2)
@@ -61,8 +74,8 @@ counts, but is not interrupted. A step after a failed one gets new queues, so th
 
 $(point_usage)
 
-Exit codes: 0 finished or out of time, and a step passed, 1 error, 2 wrong command line, 3 no step passed,
-130 interrupted (finished points and the table are kept).
+Exit codes: 0 finished or out of time, and at least one step passed; 1 error; 2 invalid command line;
+3 no step passed; 130 interrupted (finished points and the table are kept).
 
 Example: tools/capacity.sh --cell-cpus 1 --cell-mem 4 --plan free --p99-ms 250 --price 6
          tools/capacity.sh --quick --mix active=100

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# Climbs a ladder of rates, one measured point each, until the cell can't follow, and says where its
-# ceiling is and what it is made of. Which rate comes next and what a point says is decided by
-# `measure.jar ladder`; this script runs the points.
+# Runs load tests at rising rates until the cell can't keep up, and reports its maximum throughput and what limits
+# it. `measure.jar ladder` chooses the next rate and evaluates each test; this script runs the tests.
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
@@ -9,13 +8,16 @@ usage() {
   cat <<END
 Usage: tools/ceiling.sh [OPTIONS] [-- LOADER-OPTIONS…]
 
-Finds the ceiling: the highest rate that the cell sustains. For each rate of a rising series (a ladder),
-empties the broker, warms up and measures one point (runpt.sh). Stops when less than 97% of the messages
-were pushed and delivered, when the verdict is not PASS, or when p99 exceeds its limit twice in a row;
-then tries rates in between. Prints a table and a chart, and writes the points, ladder.json and ladder.csv.
+Finds the cell's maximum sustained throughput (its ceiling). For each rate of a rising series (a ladder), it
+empties the broker, warms it up, and runs one load test (a point) with runpt.sh. The rate stops rising when:
+  - less than 97% of the messages were pushed and delivered,
+  - the verdict is not PASS, or
+  - the p99 latency exceeds its limit twice in a row.
+The script then tries rates between the last pass and the failure. It prints a table and a chart, and writes
+each point's results, ladder.json and ladder.csv.
 
-  --target WHAT       proxy (shape s1) or broker (shape s2)             (default proxy)
-  --shape NAME        a standard load, see below; none = only LOADER-OPTIONS
+  --target WHAT       where to send the load: proxy (s1) or broker (s2) (default proxy)
+  --shape NAME        a standard workload, see below; 'none' uses only LOADER-OPTIONS
                       LOADER-OPTIONS override the shape's options
   --rates A,B,C       messages/s of each step; replaces the next four options
   --from A --to B     the first and the last rate                       (default 500, 16000)
@@ -29,7 +31,7 @@ $(shape_usage)
 
 $(point_usage)
 
-Exit codes: 0 finished and at least one step passed, 1 error, 2 wrong command line, 3 no step passed,
+Exit codes: 0 finished and at least one step passed, 1 error, 2 invalid command line, 3 no step passed,
 130 interrupted (finished points and the table are kept).
 
 Example: tools/ceiling.sh --cell-cpus 1 --cell-mem 4 --target broker

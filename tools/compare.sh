@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Alternates the same load between two sides, so that the machine's drift affects both, and prints
-# their difference: by default the proxy's overhead. `measure.jar compare` does the arithmetic.
+# An A/B test: alternates the load between two sides, so that the machine's drift affects both, and prints their
+# difference. By default it measures the proxy's overhead. `measure.jar compare` computes the statistics.
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
@@ -16,28 +16,31 @@ usage() {
   cat <<END
 Usage: tools/compare.sh [OPTIONS] [-- LOADER-OPTIONS…]
 
-Measures two loads (sides) in turn, over several rounds, and prints for each rate what side A adds or saves
-in CPU, latency, commits and WAL, with a 95% confidence interval. A round counts only if both sides pass
-and hold the rate. By default A goes through the proxy (shape s1), and B directly to the broker (shape s2).
-LOADER-OPTIONS apply to both sides. Writes the points, compare.json, compare.csv and report.html.
+Runs an A/B test: measures two loads (sides) in turn, over several rounds. For each rate, it prints what side A
+adds or saves in CPU, latency, commits and WAL, with a 95% confidence interval. A round counts only if both
+sides pass and sustain the rate. The script writes each run's results, compare.json, compare.csv and report.html.
+
+By default, A goes through the proxy (shape s1), and B goes directly to the broker (shape s2); runpt.sh -h
+describes the shapes. LOADER-OPTIONS apply to both sides.
 
   --a 'OPTIONS' --b 'OPTIONS'  each side's loader options, which override those of shape s1
-  --a-name, --b-name  the names of the sides                  (default: what they differ in)
+  --a-name, --b-name  the names of the sides                            (default: the options that differ)
   --b-home DIR        measure B on another running cell, for example another build
-  --rates A,B,C       messages/s                                        (default $RATES_DEFAULT)
-  --rounds N          how often each point is measured                  (default $ROUNDS_DEFAULT)
+  --rates A,B,C       the rates, in messages/s                          (default $RATES_DEFAULT)
+  --rounds N          how often each side is measured at each rate      (default $ROUNDS_DEFAULT)
   --resume            continue the interrupted run in --out, keeping its finished points
 
-  --paired            measure the running cell as it is, without restarts or deletions: one run for each
-                      rate, which alternates between the sides in slices of --seconds, in random order.
+  --paired            measure the running cell without restarting it or deleting messages. There is one run
+                      for each rate, which switches between the sides every --seconds, in random order.
                       Before the first run, both sides get $WARM_UP_RATE messages/s for --warmup seconds.
-                      Defaults: --rates $PAIRED_RATE --rounds $PAIRED_ROUNDS --seconds $PAIRED_SECONDS --warmup $PAIRED_WARMUP, under 4 minutes.
-                      The sides may differ in -target, -push-batch, -dedup-window, -auto-ack, -payload,
-                      -delivery, and the other options of -side-a in loader.sh -mode cloud -h
+                      The defaults become --rates $PAIRED_RATE --rounds $PAIRED_ROUNDS --seconds $PAIRED_SECONDS --warmup $PAIRED_WARMUP, which takes
+                      under 4 minutes. The sides may differ in -target, -push-batch, -dedup-window, -auto-ack,
+                      -payload, -delivery, and the other options that loader.sh -mode cloud -h lists for -side-a.
 
 $(point_usage)
 
-Exit codes: 0 done, 1 error, 2 wrong command line, 3 no round counts, 130 interrupted (finished points are kept).
+Exit codes: 0 success, 1 error, 2 invalid command line, 3 no round counted, 130 interrupted (finished points
+are kept).
 
 Example: tools/compare.sh --paired --cell-cpus 1 --a '-push-batch 10'
 END

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Uses queues, looks into them and recovers them, by the routes that the console uses. This script finds the cell;
+# Uses, inspects and repairs queues through the same routes as the console. This script locates the cell, and
 # QueueMain in cell.jar does the rest.
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
@@ -8,61 +8,73 @@ usage() {
   cat <<'END'
 Usage: tools/queue.sh COMMAND … [--json]
 
-  list                       queues with backlog, dead letters and pauses
+Queues and consumer groups
+  list                       list the queues, with their backlog, dead letters and pauses
   partitions QUEUE [--partition NAME] [--limit N]
-                             those with a backlog first, then the newest (20, at most 250); or one by name
-  groups [QUEUE]             consumer groups, why each is stalled, its lease holder and last error
-  peek QUEUE [--partition NAME] [--contains TEXT] [--id TRANSACTION-ID] [--limit N]
-                             the newest messages (20); takes no lease
-  push QUEUE --payload JSON [--partition NAME] [--id TRANSACTION-ID]
-                             store a message
-  pop QUEUE [--group NAME] [--partition NAME] [--limit N] [--wait]
-                             lease messages (1); they are redelivered unless acknowledged.
-                             Needs --group unless the default group exists; peek only looks
-  ack PARTITION-ID --id TRANSACTION-ID --lease ID [--group NAME]
-         [--status completed|failed|dlq] [--error TEXT]
-                             acknowledge a message by the ids that pop shows
+                             list the partitions: first those with a backlog, then the newest
+                             (default 20, at most 250); --partition shows only that one
+  groups [QUEUE]             list the consumer groups, with their lease holders, their last errors,
+                             and the reason why a group is stalled
   configure QUEUE --options JSON
-                             create a queue, or change the named options
-  dead-letter QUEUE --partition NAME --offset N [--group NAME] --yes
-                             send the group's first message of a partition to the dead letters
-  end-lease QUEUE --partition NAME [--group NAME] [--lease ID] --yes
-                             take the partition from its consumer; the messages are redelivered
-  causes QUEUE [--group NAME]
-                             all dead letters, counted by cause
-  letters QUEUE [--cause TEXT] [--contains TEXT] [--group NAME] [--limit N]
-                             the newest dead letters (20)
-  replay QUEUE [--cause TEXT] [--group NAME] [--before TIME] [--limit N]
-         [--to QUEUE | --all-groups] [--per-second N] [--wait]
-                             start a job that replays dead letters (100 per second). If groups that
-                             have not failed them read the queue, it needs --to or --all-groups;
-                             --wait follows it, and Ctrl-C leaves it running
-  jobs [QUEUE]               replay jobs and their progress
-  stop JOB                   stop a replay job; the remaining dead letters stay
+                             create a queue, or change the given options
   pause QUEUE [--pops] [--pushes]
                              pause pops (the default), pushes, or both
   resume QUEUE [--pops] [--pushes]
                              resume both pops and pushes (the default), or one of them
   purge QUEUE [--partition NAME] --yes
-                             delete all messages; options, groups and dead letters stay
-  target [QUEUE]             the endpoint to which a queue's messages are POSTed, its state and last error
+                             delete all messages, but keep the options, groups and dead letters
+
+Messages
+  peek QUEUE [--partition NAME] [--contains TEXT] [--id TRANSACTION-ID] [--limit N]
+                             show the newest messages (default 20) without leasing them
+  push QUEUE --payload JSON [--partition NAME] [--id TRANSACTION-ID]
+                             publish a message
+  pop QUEUE [--group NAME] [--partition NAME] [--limit N] [--wait]
+                             lease messages (default 1), which are redelivered unless you acknowledge
+                             them; requires --group unless the queue has the default group
+  ack PARTITION-ID --id TRANSACTION-ID --lease ID [--group NAME]
+         [--status completed|failed|dlq] [--error TEXT]
+                             acknowledge a message, using the ids that pop prints
+  end-lease QUEUE --partition NAME [--group NAME] [--lease ID] --yes
+                             revoke a consumer's lease on the partition, so that its messages are redelivered
+
+Dead letters
+  dead-letter QUEUE --partition NAME --offset N [--group NAME] --yes
+                             dead-letter the group's first message in a partition
+  causes QUEUE [--group NAME]
+                             count all dead letters by cause
+  letters QUEUE [--cause TEXT] [--contains TEXT] [--group NAME] [--limit N]
+                             show the newest dead letters (default 20)
+  replay QUEUE [--cause TEXT] [--group NAME] [--before TIME] [--limit N]
+         [--to QUEUE | --all-groups] [--per-second N] [--wait]
+                             start a job that replays dead letters (default 100 per second). If a group
+                             that did not fail the messages would get them again, pass --to for another
+                             queue, or --all-groups to accept that. --wait shows the job's progress, and
+                             Ctrl-C leaves the job running
+  jobs [QUEUE]               list the replay jobs and their progress
+  stop JOB                   stop a replay job, and keep the remaining dead letters
+
+Targets (webhooks, to which the cell POSTs a queue's messages)
+  target [QUEUE]             show the target's URL, state and last error
   set-target QUEUE [--to URL] [--secret-file FILE] [--headers-file FILE] [--timeout SECONDS]
          [--concurrency N] [--from all|new]
-                             set or change it, or resume it. Without --secret-file (one or two lines),
-                             a new host gets a new secret, shown once. Headers are lines of 'Name: value'
+                             create, change or resume a target. --secret-file has one or two secrets,
+                             one per line. Without it, a new host gets a new secret, which is shown
+                             only once. --headers-file has lines of the form 'Name: value'
   test-target QUEUE [--payload JSON]
-                             push {"test":true}, and wait for the outcome of its call
-  remove-target QUEUE        stop calling the endpoint; the messages stay
+                             push a test message (default {"test":true}), and wait for the call's result
+  remove-target QUEUE        stop calling the endpoint, and keep the messages
 
-  --home DIR                 the cell (default $QUEENCELL_HOME, else .cell beside the scripts)
-  --cluster SLUG             call this cluster through the cell's proxy; needs an API key
-  --key-file FILE            a cluster's API key, or the token of a broker at --url
-  --tenant UUID              at the broker: the queues of this tenant
-  --url URL                  a broker or proxy elsewhere, in place of --home
-  --ca-file FILE             the certificate to trust for https
-  --json                     print the response instead of a table
+Options
+  --home DIR                 the cell's data directory (default: $QUEENCELL_HOME, else .cell beside the scripts)
+  --cluster SLUG             use this cluster (a tenant's namespace) through the proxy; requires an API key
+  --key-file FILE            a file with the cluster's API key, or with the token of a broker at --url
+  --tenant UUID              use this tenant's queues directly at the broker
+  --url URL                  use the broker or proxy at this URL, in place of --home
+  --ca-file FILE             the certificate to trust for HTTPS
+  --json                     print the JSON response instead of a table
 
-Exit codes: 0 done, 1 refused or failed, 2 bad command line.
+Exit codes: 0 success, 1 refused or failed, 2 invalid command line.
 
 Example: tools/queue.sh replay orders --cause 'timeout after <n> ms' --per-second 500 --wait
 END

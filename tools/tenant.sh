@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What an operator does with tenants: make, look, limit, key, bill, end. Where the tenant state is and
-# the token that opens it come from the cell's home, so that nobody types a secret.
+# The operator's command line for tenants, plans, API keys, accounts, billing and cells. It reads the tenant-state
+# service's URL and admin token from the cell's home, so that nobody has to type a secret.
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
@@ -8,105 +8,135 @@ usage() {
   cat <<'END'
 Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
 
+A cluster is a tenant's namespace of queues. SLUG is a tenant's short name, and CLUSTER is a cluster's.
+A cell is one Queen Cell installation, and a plan is a set of limits.
+
+Tenants and clusters
   create SLUG [--name TEXT] [--cluster SLUG] [--plan CODE] [--cell SLUG] [--email ADDRESS]
-         [--password-file FILE]     create a tenant with a cluster and an API key, shown only once
+         [--password-file FILE]     create a tenant with a cluster and an API key; the key is shown only once
   list [--search TEXT] [--idle-days N] [--rows N] [--after SLUG]
-                                    list all tenants by slug; with --rows, one page
+                                    list all tenants, sorted by slug; with --rows, list one page
   top [--search TEXT] [--sort COLUMN] [--troubled] [--idle-days N] [--rows N] [--offset N]
       [--status grace|push_blocked|suspended|deleting]
-                                    list clusters with backlog, traffic, waiting time, dead letters and
-                                    refused requests, most severe first; TEXT may be a cluster's UUID;
+                                    list clusters with their backlog, traffic, waiting time, dead letters
+                                    and refused requests, worst first. TEXT may be a cluster's UUID.
                                     COLUMN is trouble, load, tenant, cluster, plan_code, backlog,
                                     msgs_per_sec, reqs_per_sec, bytes_per_sec, wait_ms, dead_letters,
-                                    refusals, retained_bytes or idle_days; rates and refusals cover this
-                                    minute and the last, and the brokers' figures are up to ten seconds old
+                                    refusals, retained_bytes or idle_days. Rates and refusals cover the
+                                    current and the previous minute. The brokers' figures are up to
+                                    ten seconds old
   find EMAIL | SLUG                 find tenants, including deleted ones, with their billing contacts
                                     and accepted terms of service
   show SLUG                         show a tenant and its clusters
-  plans [CODE]                      list the plans, and the unbatched messages per second that each allows;
+  incidents CLUSTER [--mail on|off] list stalled groups, new dead letters and schedules that skip runs
+  audit SLUG [--rows N]             show the audit log, newest first
+
+Plans and limits
+  plans [CODE]                      list the plans, with the unbatched messages per second that each allows;
                                     with CODE, show every limit of that plan
   define-plan CODE [LIMIT=VALUE …] [FEATURE=on|off …] [--like CODE|none] [--class shared|dedicated]
-                                    create a plan, or change it for all its clusters; a new plan
-                                    needs --like: the plan to copy, or none for no limits
+                                    create a plan, or change it for all its clusters. A new plan requires
+                                    --like, which names the plan to copy, or 'none' for no limits
   delete-plan CODE                  delete a plan that no cluster uses
   plan CLUSTER CODE                 move a cluster to another plan
-  override CLUSTER LIMIT=VALUE …    VALUE is a number, 'unlimited', or 'plan' for the plan's value;
-                                    --clear drops all overrides first
+  override CLUSTER LIMIT=VALUE …    override a plan's limits for one cluster. VALUE is a number, 'unlimited',
+                                    or 'plan' for the plan's value. --clear first removes all overrides
   override CLUSTER FEATURE=on|off|plan …
-                                    enable or disable kv, timers, ephemeral, streams, traces, sqs, targets
+                                    enable or disable kv, timers, ephemeral, streams, traces, sqs or targets
+  enforce on | off | default        turn the enforcement of plan limits on or off at all proxies;
+                                    with 'default', each proxy follows its own setting
+
+Suspension and deletion
   grace | suspend | resume SLUG     set a tenant's status: grace refuses pushes, suspend refuses all
-                                    requests, resume allows all requests
-  reopen SLUG                       reopen a tenant within seven days after it was closed
-  postpone-deletions                after a restore: give closed tenants their seven days anew, and
-                                    count every tenant as active today
+                                    requests, and resume allows all requests
   block | unblock CLUSTER           block or unblock the pushes of one cluster
-         [--reason TEXT]            with grace, suspend and block: the reason shown to the tenant,
-                                    up to 200 characters; without it, the previous reason is cleared
+         [--reason TEXT]            with grace, suspend and block: the reason that the tenant sees, up to
+                                    200 characters; without it, the previous reason is cleared
+  reopen SLUG                       reopen a tenant within seven days after it was closed
+  delete-cluster CLUSTER --yes      delete one cluster with its messages and API keys, but keep its tenant
+  purge SLUG --yes                  refuse a tenant's requests, and delete all its messages
+  delete SLUG --yes [--force]       purge a tenant, then delete it; --force skips the purge
+
+API keys
   key CLUSTER [--name TEXT] [--scopes produce,consume,admin,read | --grants JSON]
-                                    create an API key, with its SQS credentials; grants limit it to
+                                    create an API key with its SQS credentials. Grants restrict the key to
                                     named queues: '[{"queue":"orders.*","ops":["produce"]}]'
   keys CLUSTER                      list a cluster's API keys
-  rotate KEY-ID [--overlap SECONDS] replace an API key; the old one works during the overlap (default: a day)
+  rotate KEY-ID [--overlap SECONDS] replace an API key; the old key works during the overlap (default: a day)
   revoke KEY-ID                     revoke an API key immediately
+
+User accounts
   user SLUG EMAIL [--password-file FILE]
                                     create an account in a tenant, or set its password
   users SLUG                        list a tenant's accounts, including those without a role
   delete-user EMAIL [--tenant SLUG] delete an account, unless it is an operator or a cluster's last admin
   reset-second-factor EMAIL [--tenant SLUG]
-                                    remove the second factor of a user who lost device and recovery codes
+                                    remove the second factor of a user who has lost both the device and
+                                    the recovery codes
   operator EMAIL on|off [--keep-passwords]
-                                    grant or remove operator rights; off also revokes the passwords that
+                                    grant or remove operator rights. 'off' also revokes the passwords that
                                     the operator may know, unless you pass --keep-passwords
-  member CLUSTER EMAIL ROLE         set a role: admin, producer, consumer, viewer, or none
+  member CLUSTER EMAIL ROLE         set a member's role: admin, producer, consumer, viewer or none
   members CLUSTER                   list a cluster's members
   link CLUSTER EMAIL [--invite ROLE] [--copy]
-                                    email a one-time password reset or invitation link; the link is
-                                    printed instead with --copy, or if the cell has no SMTP server
+                                    email a one-time link for a password reset or an invitation. With --copy,
+                                    or if the cell has no SMTP server, the link is printed instead
+
+Sign-up and billing
   sign-up [off|code|open] [--plan CODE] [--per-day N] [--contact TEXT] [--terms-file FILE]
           [--service-name TEXT] [--new-code]
-                                    show or change the sign-up settings; an invitation code is shown
-                                    only once; the terms of service can have up to 30,000 characters
+                                    show or change the sign-up settings. An invitation code is shown
+                                    only once. The terms of service can have up to 30,000 characters
   sign-up-link REQUEST-ID           print the link of a sign-up request that was not emailed
-  mail                              show the counts of sent and failed emails, and the last error
-  incidents CLUSTER [--mail on|off] list stalled groups, new dead letters and schedules that skip runs
+  mail                              show the numbers of sent and failed emails, and the last error
   usage SLUG [--month 2026-11]      show a tenant's monthly usage, for an invoice
-  export [--month 2026-11]          export the monthly usage of all tenants, including deleted ones, as CSV;
-                                    a name that a spreadsheet would take for a formula gets an apostrophe
-  audit SLUG [--rows N]             show the audit log, newest first
-  enforce on | off | default        enforce plan limits at all proxies; default: each proxy's own setting
+  export [--month 2026-11]          export the monthly usage of all tenants, including deleted ones, as CSV.
+                                    A name that looks like a spreadsheet formula gets a leading apostrophe
+
+Several cells
   cells                             list all cells, with their brokers and their number of clusters
-  cells --check                     compare the tenant state with the brokers' data, as after a restore;
-                                    fails if a cluster is misplaced, or a cell does not respond
   cell CELL BROKER-URL … [--capacity N] [--class shared|dedicated] [--secret-file FILE]
-                                    register a cell, or replace its brokers (1 to 8, on one database);
-                                    the capacity counts clusters, and 0 admits no new ones; FILE has the
-                                    broker's token, or an admin's JWT if the brokers require one
-  cell CELL --remove                remove a cell that has no cluster; if it does not respond, moves stop
-                                    waiting for it
+                                    register a cell, or replace its brokers (1 to 8, which share a database).
+                                    N is the maximum number of clusters, and 0 admits no new ones. FILE has
+                                    the broker's token, or an admin's JWT if the brokers require one
+  cell CELL --remove                remove a cell that has no cluster. If the cell does not respond, this
+                                    also unblocks the moves that are waiting for it
+  move CLUSTER CELL [--max-seconds N] [--drop-ephemeral]
+                                    move a cluster with all its data to another cell. Its requests wait
+                                    during the final pass of the copy, for at most N seconds (default 300,
+                                    up to 3600). Each earlier pass may take ten times as long.
+                                    --drop-ephemeral accepts that ephemeral queues arrive empty
   drain CELL [--max-seconds N] [--drop-ephemeral]
                                     set a cell's capacity to 0, and move its clusters to the other cells
-  repoint CLUSTER CELL              assign a cluster to the cell that has its data, or accept the loss of
-                                    that data; copies and deletes nothing
-  delete-stale CLUSTER CELL --yes   delete the outdated copy of a cluster that cells --check lists
-  move CLUSTER CELL [--max-seconds N] [--drop-ephemeral]
-                                    move a cluster with all its data; its requests wait during the last
-                                    part of the copy, for at most N seconds (default 300, up to 3600);
-                                    each earlier pass may take ten times as long
+
+Restores
   restore CLUSTER BACKUP [--until TIME|latest] [--from-archive DIR] [--as SLUG] [--tenant SLUG]
           [--scratch DIR] [--cell-cpus N] [--cell-mem G] [--without-key] [--secret-file FILE]
-                                    fill a new cluster (default CLUSTER-restored) with what the backup, or
-                                    the newest one in that folder, holds of CLUSTER; --until replays the
-                                    archive up to that time, which needs its zone; a deleted tenant comes
-                                    back, and --tenant names another receiver; a scratch cell in DIR
-                                    (default: the home), with 1 CPU and 2 GiB, reads the backup; FILE is as
-                                    for cell
-  delete-cluster CLUSTER --yes      delete one cluster with its messages and API keys; its tenant stays
-  purge SLUG --yes                  refuse a tenant's requests, and delete all its messages
-  delete SLUG --yes [--force]       purge a tenant, then delete it; --force skips the purge
+                                    restore CLUSTER from a backup into a new cluster. BACKUP is one backup,
+                                    or a folder of backups, of which the newest is used. If the cluster's
+                                    tenant was deleted, the tenant is restored too.
+                                      --until        replay the archived WAL up to TIME, which needs a zone
+                                      --as           the new cluster's name (default CLUSTER-restored)
+                                      --tenant       restore into another tenant
+                                      --scratch      the folder for the temporary cell that reads the backup
+                                                     (default: inside the home, with 1 CPU and 2 GiB)
+                                      --secret-file  as for the command 'cell'
+  postpone-deletions                after a restore: restart the seven days in which closed tenants can be
+                                    reopened, and count every tenant as active today
+  cells --check                     after a restore: compare the tenant state with the brokers' data. It fails
+                                    if a cluster's data is not in its assigned cell, or a cell does not respond
+  repoint CLUSTER CELL              assign a cluster to the cell that has its data, or accept the loss of
+                                    that data; nothing is copied or deleted
+  delete-stale CLUSTER CELL --yes   delete an outdated copy of a cluster, as listed by cells --check
 
-Commands are safe to repeat, but key, link, sign-up-link and sign-up --new-code issue a new secret each time.
---home is the cell's home directory (default $QUEENCELL_HOME, else .cell beside the scripts). --json prints the
-response instead of a table. Exit codes: 0 done, 1 refused or failed, 2 bad command line.
+Options
+  --home DIR                        the cell's data directory (default: $QUEENCELL_HOME, else .cell beside the scripts)
+  --json                            print the JSON response instead of a table
+
+The commands are idempotent, except that key, link, sign-up-link and sign-up --new-code issue a new secret
+each time.
+
+Exit codes: 0 success, 1 refused or failed, 2 invalid command line.
 
 Example: tools/tenant.sh create acme --plan dev --email ann@acme.example
 END

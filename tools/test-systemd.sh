@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Tests `vm-cell.sh --cap systemd` on a real systemd with control groups of version 2, on any machine:
-# boots a small system of Debian packages in User-mode Linux, with the built kit on a disk of its own, and
-# runs tests/scripts/on-systemd*.bats in it. What the test prints comes back over the console.
+# Tests `vm-cell.sh --cap systemd` against a real systemd with cgroup v2, on any machine. It boots a small Debian
+# system in User-mode Linux, with the scripts and the built jars on a second disk, and runs
+# tests/scripts/on-systemd*.bats there. The tests' output comes back over the virtual machine's console.
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
@@ -19,25 +19,24 @@ usage() {
   cat <<'END'
 Usage: tools/test-systemd.sh [OPTIONS]
 
-Boots two virtual machines with systemd and cgroup v2, brings cells up in them and checks caps, units,
-hardening, signals, the Debian package across a reboot, and what is left after down.
-Exits 0 when every check passed, 1 otherwise.
+Boots two virtual machines with systemd and cgroup v2, and starts cells in them. It checks the CPU and memory
+limits, the units, their hardening, signals, the Debian package across a reboot, and what is left after down.
+It exits with 0 if every check passed, and with 1 otherwise.
 
-  --work DIR      where the machine's disks are kept, about 4 GiB  (default /var/tmp/queencell-systemd)
-  --mem GIB       memory of each machine                            (default 3)
-  --deadline MIN  timeout of the whole run, in minutes              (default 120)
-  --suite NAME    release of Debian in the machine                  (default: this machine's, else bookworm)
-  --sources FILE  apt's sources for it                              (default: this machine's)
-  --short         only up, one measurement and down, and the backend
-                  with small programs
-  --only TEXT     only the checks whose name matches TEXT
-  --fresh         rebuild the system disk
-  -h, --help      this text
+  --work DIR      the folder for the virtual disks, about 4 GiB    (default /var/tmp/queencell-systemd)
+  --mem GIB       the memory of each virtual machine               (default 3)
+  --deadline MIN  the timeout of the whole run, in minutes         (default 120)
+  --suite NAME    the Debian release of the virtual machines       (default: the host's, else bookworm)
+  --sources FILE  the apt sources for that release                 (default: the host's)
+  --short         check only up, one load test and down, and the systemd backend with small stand-in programs
+  --only TEXT     run only the checks whose name matches TEXT
+  --fresh         rebuild the system disk, which is otherwise built once and reused; a run never changes it
+  -h, --help      print this help
 
 QUEENCELL_PATIENCE=N multiplies the timeouts in the virtual machines, for a busy host.
 
-Needs root (for the disk's files), mmdebstrap, mke2fs, linux.uml, dpkg-deb, zip, the built jars and a
-JDK that the machine gets a copy of. The system's disk is made once and kept; a run changes nothing on it.
+The script needs root (to create the disk's files), mmdebstrap, mke2fs, linux.uml, dpkg-deb, zip, the built
+jars, and a JDK, which it copies into the virtual machines.
 
 Example: tools/test-systemd.sh --short
 END

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The image's entry point: becomes one service, sized for the container's limits. Settings come from the
-# environment, which is why this script does without the prelude.
+# The image's entry point: runs one service, sized for the container's limits. The service's settings come from
+# the environment, so this script does not use the prelude, which would clear it.
 set -euo pipefail
 ROOT=/usr/lib/queencell
 for part in say files json ports; do
@@ -74,7 +74,7 @@ in_image_words() {
 explain() {
   local line
   "$ROOT/tools/$1.sh" -h | while IFS= read -r line; do
-    line=${line/' [--home DIR]'/} line=${line/#'--home is '*'). '/} line=${line/', in place of --home'/}
+    line=${line/' [--home DIR]'/} line=${line/', in place of --home'/}
     if [[ $line != '  --home '* ]]; then say "$line"; fi
   done | in_image_words
 }
@@ -115,7 +115,7 @@ Usage: queencell COMMAND
   broker | proxy | state     run that service, with its settings from the environment
   tenant COMMAND…            in the state container: create and manage tenants; see 'tenant -h'
   queue COMMAND…             in the state container: inspect and recover queues; see 'queue -h'
-  probe PORT PATH            exit with 0 when the service in this container returns 200
+  probe PORT PATH            health check: exit with 0 if the service in this container responds with 200
 END
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the benchmark of the broker's engine in a JVM with the flags of a broker in a cell without caps; -h has the options.
-# It needs the built jars. JAVA_OPTS adds flags.
+# Runs the benchmark of the broker's engine. Its JVM gets the same flags as the broker of an uncapped cell, and JAVA_OPTS
+# adds more. It needs the built jars. -h lists the options.
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=/dev/null # checked on its own

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks every JavaScript, TypeScript, Python and Go file that exempt.txt does not list: format and lint for all,
-# types for those that are no tests. `--fix` applies the formatters first.
+# Checks the format and lints every JavaScript, TypeScript, Python and Go file that exempt.txt does not list. It also
+# type-checks those that are not tests. `--fix` runs the formatters first.
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=/dev/null # checked on its own

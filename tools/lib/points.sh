@@ -1,9 +1,9 @@
 # shellcheck disable=SC2153,SC2317 # other parts set variables; traps call functions by name
-# What the scripts that measure several points share: a cell to measure, tenants, one point after the
-# other, and an end that leaves what there is.
+# Shared code of the scripts that run a series of load tests (points): it provides the cell and the tenants, runs the
+# points in turn, and keeps the results so far when the series is interrupted.
 #
-# Children run in process groups of their own, so that Ctrl-C reaches the script alone: a point is
-# asked to end with what it has, everything else is left to finish, and then the script ends.
+# Each child process gets its own process group, so that Ctrl-C reaches only the script. The script then asks a running
+# point to stop and write its partial results, lets any other child finish, and exits.
 
 SECONDS_DEFAULT=45
 DRAIN_DEFAULT=45
@@ -20,18 +20,18 @@ DEADLINE_SIGNAL_PAUSE_S=3
 
 point_usage() {
   cat <<END
-Cell options, as for vm-cell.sh. A running cell with these caps is measured as it is, with TLS if it has
-TLS. Otherwise the script starts the cell, and afterwards stops it or restores its former caps:
+Cell options, as for vm-cell.sh. If the cell is running with these caps (CPU and memory limits), it is measured
+unchanged, with its TLS settings. Otherwise the script starts it, and afterwards stops it or restores its caps.
   --cell-cpus N --cell-mem G --cap HOW --pg WHERE --home DIR --port-base N --build|--no-build
-  --keep-up           leave the cell running as it was measured
-  --destroy-data      use the cell even if it has real tenants; by default such a cell is left alone,
-                      and a temporary cell with the same caps, TLS and plans is measured
+  --keep-up           leave the cell running, with the settings of the measurement
+  --destroy-data      use the cell even if it has real tenants; by default, the script leaves such a cell
+                      alone, and measures a temporary cell with the same caps, TLS and plans
 
-Every point (one measured run) starts with an EMPTY broker: all its messages are deleted.
-  --seconds N         length of a point's load, after the ramp          (default $SECONDS_DEFAULT)
+Every point (one load test) starts with an EMPTY broker: all its messages are deleted.
+  --seconds N         length of a point's load, after the ramp-up       (default $SECONDS_DEFAULT)
   --drain N           seconds to wait for outstanding deliveries        (default $DRAIN_DEFAULT)
-  --warmup N          seconds of the ramp, in which the load rises      (default $WARMUP_DEFAULT)
-  --force             measure even on a busy machine; the records note it
+  --warmup N          length of the ramp-up, in which the load rises    (default $WARMUP_DEFAULT)
+  --force             measure even on a busy machine; the results note that
   --out DIR           output directory                      (default: a new folder in out/)
 END
 }

@@ -2,15 +2,15 @@
 
 shape_usage() {
   cat <<'END'
-Standard loads (shapes):
+Standard workloads (shapes):
   s1  4 tenants × 8 partitions through the proxy, one message per push, explicit acknowledgement
-  s2  the same, directly at the broker
-  s3  batches of 100 over 100 partitions at the broker, leased, acknowledged asynchronously
-  s4  the same, with auto-ack; the order between consumers is not verified
-  s5  the pipeline cm over 1,000 properties, with 12,000 connections; its rate is -rate-events
+  s2  like s1, but directly at the broker
+  s3  batches of 100 over 100 partitions at the broker, with asynchronous acknowledgements
+  s4  like s3, but with auto-ack; the order between consumers is not verified
+  s5  a multi-stage pipeline (-mode cm) with 1,000 partitions and 12,000 connections; -rate-events sets its rate
   s6  a million partitions, created during the run
   s7  10,000 consumers in a long poll; at -rate 0.001 nothing is pushed
-  s8  the pipeline of s5 with batched pushes, and pops over many partitions
+  s8  like s5, but with batched pushes, and pops that span many partitions
 END
 }
 
