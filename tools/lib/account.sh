@@ -1,5 +1,5 @@
-# Who the services run as. Started by root, they run as an unprivileged system user; started by anyone
-# else, as the caller. Nothing runs as root.
+# Chooses the user that runs the services. If root starts the cell, that is an unprivileged system user; otherwise it is
+# the caller. No service runs as root.
 
 ACCOUNT_DEFAULT=queencell
 ACCOUNT_FALLBACK=nobody

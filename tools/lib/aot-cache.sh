@@ -1,7 +1,7 @@
-# Ahead-of-time caches: what a JVM learned in one start, kept for the next ones. A service then needs
-# about 40% less processor time to start, which a cell of half a CPU feels at every reset.
+# The JVMs' ahead-of-time (AOT) caches, which keep the results of one start for later starts. With a cache, a service needs
+# about 40% less CPU time to start, which shortens every reset of a cell with half a CPU.
 #
-# A cache belongs to one JDK and one jar in one place, which lib/NAME.aot.for names. QUEENCELL_AOT=0 leaves it out.
+# A cache is valid for one JDK and one jar at one path, which lib/NAME.aot.for records. QUEENCELL_AOT=0 disables the caches.
 
 # Tenants are served while the tenant state restarts, so its cache would not repay the training.
 AOT_UNITS=(broker proxy)

@@ -1,5 +1,5 @@
-# The training run that makes the caches of aot-cache.sh: the services start as they will run, before the cell itself
-# does, outside of its cap; they warm up and end, and each JVM writes what it learned.
+# The training run that creates the caches of aot-cache.sh. Before the cell starts, the services run once with their real
+# settings, outside the cell's caps. They warm up and exit, and each JVM writes its cache.
 
 # Enough for the set-up of a warm-up and its first requests, which load the classes.
 AOT_LOADING_MS=3000

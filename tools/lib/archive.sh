@@ -1,4 +1,4 @@
-# `vm-cell.sh up --archive DIR`: the cell's own servers archive their WAL, each into a folder of DIR with a random name.
+# `vm-cell.sh up --archive DIR`: WAL archiving. Each of the cell's own servers archives into a folder of DIR with a random name.
 #
 # One folder holds one history of one server. A restored, rolled back or copied server keeps its system identifier, and
 # often its timeline, and writes other contents under the same file names. So it forgets its folder, and archives nothing

@@ -1,5 +1,5 @@
-# Runs the cell's processes without systemd: each under its own supervise.sh, which root first puts into
-# the process's cgroup (where there are any) and which then becomes the services' user.
+# Runs the cell's processes without systemd, each under its own supervise.sh. Root first moves the supervisor into the
+# process's cgroup, if the cell has cgroups, and the supervisor then switches to the services' user.
 
 # The pids that this command launched, by unit: the only trace of a supervisor until it writes its record.
 declare -A SUPERVISED_LAUNCHED=()

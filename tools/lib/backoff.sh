@@ -1,15 +1,14 @@
 #!/usr/bin/env bash
-# Waits before a unit of systemd is started again, longer after each failure in a row, with the same
-# numbers as supervise.sh. It is the unit's ExecStartPre, since only systemd 254 and newer can do so
-# by themselves (RestartSteps=), and those count over a unit's whole life: once it has failed a few
-# times, every later start waits longest.
+# Restart backoff for a systemd unit: the delay grows with each consecutive failure, as in supervise.sh.
+# The script is the unit's ExecStartPre. systemd's own backoff (RestartSteps=) requires version 254, and
+# counts failures over the unit's whole life, so after a few failures every start gets the longest delay.
 #
 #   backoff.sh RUN-DIR NAME WAITED-MS
 #
-# WAITED-MS is what systemd has waited already (RestartSec=). RUN-DIR/NAME.backoff holds how many
-# failures in a row there were, and at which second since boot the unit was last let go; whoever
-# starts a unit anew removes it. RUN-DIR/NAME.wait tells how long the wait is while it lasts. Empties
-# RUN-DIR/NAME.tmp. Always ends well: a unit is never kept down by this.
+# WAITED-MS is how long systemd has already waited (RestartSec=). RUN-DIR/NAME.backoff holds the number of
+# consecutive failures, and the time of the unit's last start in seconds since boot; a deliberate start
+# removes that file. During the delay, RUN-DIR/NAME.wait holds its length. The script empties
+# RUN-DIR/NAME.tmp. It always exits with 0, so it never prevents a unit from starting.
 #
 # It also waits while RUN-DIR/NAME.paused exists. The unit's socket stays open meanwhile, and no client starts the unit.
 set -uo pipefail

@@ -1,7 +1,7 @@
 # `vm-cell.sh backup DIR`: dumps the two databases of a running cell into a draft in DIR, and adds base backups if the cell
 # has an archive. BackupCommand.java names the draft, and prunes.
 #
-# Only trouble goes to standard error, so a cron line that discards standard output sends no mail after a success.
+# Only problems go to standard error, so a cron line that discards standard output sends no mail after a success.
 
 BACKUPS_KEPT_MAX=100000
 BACKUP_TRIES=3

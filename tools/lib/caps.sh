@@ -1,5 +1,5 @@
-# One cap on CPU and one on memory for the whole cell, carried by systemd, by control groups of our own
-# or by nothing. `cell.jar` writes and reads the kernel's files.
+# Applies the caps: one CPU limit and one memory limit for the whole cell. They are enforced by systemd, by cgroups that
+# the scripts create, or not at all. `cell.jar` reads and writes the kernel's files.
 
 CELL_CPUS_DEFAULT=2
 CELL_MEM_DEFAULT=8

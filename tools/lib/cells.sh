@@ -1,4 +1,4 @@
-# What a cell tells its tenant state, which other cells may share, at its start, its backup and its restore.
+# The cell's calls to the tenant state at startup, backup and restore. Several cells may share that tenant state.
 
 PLACEMENT_CHECK_S=40
 PLACEMENT_LINES_MAX=30

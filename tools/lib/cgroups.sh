@@ -1,5 +1,5 @@
-# The control groups of a cell's units. `cell.jar` makes them; only joining a group is done here, since a process must
-# join before it becomes what it runs.
+# The cgroups of a cell's units. `cell.jar` creates them. This file only moves a process into its cgroup, because that
+# must happen before the process executes its program.
 
 # unit_cpu_weight NAME: who runs first while processes compete for a CPU. Every request waits for the proxy and for
 # PostgreSQL, so neither should queue behind the broker's compiler or the tenant state's bookkeeping.

@@ -1,8 +1,8 @@
-# `vm-cell.sh up` on a cell that is up: changes only what differs, and says what.
+# `vm-cell.sh up` on a running cell: applies only the changes, and prints them.
 #
-# Whatever must restart, the proxy ends first and starts last, and its port stays open. So no request meets a
-# service that is away: clients wait in the kernel's accept queue. Two proxies never run at once, since the usage
-# spool and the remembered directory have one owner.
+# Whenever a process must restart, the proxy stops first and starts last, and its port stays open. So no request reaches a
+# stopped service: clients wait in the kernel's accept queue. Two proxies never run at once, because only one process may
+# own the usage spool and the saved directory.
 
 declare -gA DATABASE_USER=([pg]=broker [statepg]=state)
 RESTARTED_UNITS=()

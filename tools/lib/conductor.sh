@@ -1,5 +1,5 @@
-# A conductor is a command of a jar that decides what comes next and starts no process itself. It prints
-# a request on one line, and reads the script's reply from one line.
+# Runs a conductor: a Java command that decides the script's next step, but starts no process itself. It prints each
+# request as one line, and reads the script's reply as one line.
 
 CONDUCTOR_PID=''
 

@@ -1,5 +1,5 @@
-# A home that was copied or moved. A copy has the original's process ids, ports and secrets, so a command that
-# believed them would reach the original.
+# Detects a home that was copied or moved. A copy has the original's process ids, ports and secrets, so a command that
+# trusted them would act on the original cell.
 
 refuse_shared_folders() {
   local one

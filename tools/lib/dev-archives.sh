@@ -1,8 +1,8 @@
-# What makes the JVMs of `vm-cell.sh dev` start fast: their flags, and a class archive for each.
+# Speeds up the start of the JVMs of `vm-cell.sh dev`, with JVM flags and a class-data sharing (CDS) archive for each.
 #
 # Most of a JVM's start goes into loading classes from its jar. A start without archives lists those classes, and
 # once the cell is ready, the archives are made from the lists. The caches of aot.sh belong to one home. These archives
-# lie in the user's cache and serve every home, since a JVM accepts a jar in another folder if its size and time
+# are in the user's cache and serve every home, since a JVM accepts a jar in another folder if its size and time
 # are the same. They hold classes, and neither secrets nor data.
 
 DEV_JVMS=(state broker proxy cell)

@@ -1,5 +1,5 @@
-# The command of `vm-cell.sh dev -- COMMAND`: its environment and its signals. It gets each signal once, and has its
-# cell until it ends.
+# Runs the command of `vm-cell.sh dev -- COMMAND`: sets its environment, and forwards signals to it. The command receives
+# each signal once, and the cell keeps running until the command exits.
 
 # The time between SIGTERM and SIGKILL. Docker kills a container after 10 s.
 DEV_COMMAND_GRACE_MS=$((8000 * PATIENCE))

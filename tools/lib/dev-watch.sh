@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# dev-watch.sh HOME FOLDER [--purge]: runs beside `vm-cell.sh dev`, in a session of its own, which dev kills at its end.
-# It shows when a target begins to fail or recovers. If dev is killed instead, which frees the home's lock, it takes
-# the cell down and deletes dev's temporary FOLDER.
+# dev-watch.sh HOME FOLDER [--purge]: the watchdog of `vm-cell.sh dev`. It runs in a separate session, and dev kills it on exit.
+# It reports when a target starts to fail or recovers. If dev is killed, which releases the home's lock, the watchdog stops
+# the cell and deletes dev's temporary FOLDER.
 
 # shellcheck source=/dev/null # checked on its own
 source "${0%/*}/process.sh"

@@ -1,4 +1,4 @@
-# `vm-cell.sh dev`: a cell for development, which lives as long as this script. The script holds the home's lock all
+# `vm-cell.sh dev`: a development cell, which runs as long as this script does. The script holds the home's lock all
 # that time. dev-tenant.sh makes the tenant, dev-archives.sh shortens the start, and dev-command.sh runs a command.
 # shellcheck disable=SC2153 # the other parts set their variables
 

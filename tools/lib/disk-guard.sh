@@ -1,5 +1,5 @@
-# Keeps a backup or a rehearsal from filling the disk of the cell that serves: the work ends before the broker would
-# refuse a tenant.
+# Keeps a backup or a rehearsal (a test restore) from filling the production cell's disk. It aborts the work before the
+# broker would start to refuse tenants' data.
 
 # As in WaterMarks.java and Reserve.java.
 WATERMARK_DIVISOR=8

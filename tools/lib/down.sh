@@ -1,4 +1,4 @@
-# `vm-cell.sh down`: stops what runs, in reverse order, and removes what only a running cell needs.
+# `vm-cell.sh down`: stops the processes in reverse order, and removes the files that only a running cell needs.
 
 cmd_down() {
   local name

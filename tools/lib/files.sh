@@ -1,4 +1,4 @@
-# Files and folders: replaced at once, and read however an editor saved them.
+# File helpers: replaces files atomically, and reads text files regardless of how an editor saved them.
 
 exists() { [[ -e $1 ]]; }
 

@@ -1,5 +1,5 @@
-# The cell's home: where it is, what it remembers (cell.env), and the lock that lets one command at a
-# time change it.
+# The cell's home (its data directory): finds it, reads and writes its saved settings (cell.env), and locks it so that
+# only one command changes it at a time.
 
 # A path goes unchanged into unit properties, PostgreSQL settings and a Java class path; these
 # characters mean something in one of them.

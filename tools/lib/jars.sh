@@ -1,4 +1,4 @@
-# The jars: built when missing or older than the sources, copied into the home to run from there.
+# Builds the jars when they are missing or older than the sources, and copies them into the home, from where they run.
 
 # Flags that make a short-lived JVM start fast; nothing here lives long enough for the optimising compiler.
 CELL_JVM=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xshare:auto)

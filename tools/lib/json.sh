@@ -1,4 +1,4 @@
-# Builds JSON, and has cell.jar read it.
+# Builds JSON, and parses it by calling cell.jar.
 
 # json_object NAME=TEXT|NAME:=JSON…: an object of these fields, in their order. An empty word adds no field.
 json_object() {

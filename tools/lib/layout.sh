@@ -1,14 +1,14 @@
-# What a cell consists of, and where each part lies.
+# The layout of a cell's home.
 #
-#   HOME/cell.env      what every other script takes its defaults from; KEY='VALUE' lines, no secrets
-#   HOME/up            exists from before the first process of an `up` to after the last of a `down`
-#   HOME/unfinished-*  marks of an `up` and of a restore that have not ended, see unfinished.sh and restore.sh
-#   HOME/lib/          the jars that run, copied, so that a build never changes a running cell
+#   HOME/cell.env      the defaults of all other scripts, as KEY='VALUE' lines without secrets
+#   HOME/up            created before `up` starts the first process, and removed after `down` stops the last
+#   HOME/unfinished-*  markers of an unfinished `up` or restore; see unfinished.sh and restore.sh
+#   HOME/lib/          copies of the jars, so that a build never changes a running cell
 #   HOME/conf/         settings derived from the budget
-#   HOME/secrets/      tokens and passwords, a file each
+#   HOME/secrets/      tokens and passwords, one per file
 #   HOME/pg/ statepg/  the two data directories
-#   HOME/log/ run/     a log, and pids and restart counts, per unit
-#   HOME/points/       the points that `try` measured; `down --purge` leaves them
+#   HOME/log/ run/     each unit's log, and its pids and restart counts
+#   HOME/points/       the results of `try`, which `down --purge` keeps
 
 # In the order of their starts; each needs those before it.
 UNITS=(pg statepg state broker proxy)

@@ -1,4 +1,4 @@
-# Starts, pauses and stops the units of units.sh through the backend, and asks whether they are well.
+# Starts, pauses and stops the units of units.sh through the backend, and checks their health.
 
 # Those that this command has started, and stops again if it fails.
 STARTED_UNITS=()

@@ -1,6 +1,6 @@
 # shellcheck disable=SC2030,SC2031 # why_live calls the other functions in its subshell
-# Finds out whether a cell is live: whether it has tenants that no measurement made. Tools that reset the broker's
-# database or inject faults ask first. The cell may be down, and is not started for this.
+# Checks whether a cell is live, that is, has tenants that no load test created. Tools call this before they reset the
+# broker's database or inject faults. It also works on a stopped cell, without starting it.
 
 LIVE_TENANTS_NAMED=3
 

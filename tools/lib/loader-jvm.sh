@@ -1,4 +1,5 @@
-# The flags of the load generator's JVM. Its pauses count as latency, and on a small machine its CPU time is the cell's loss.
+# Chooses the flags of the load generator's JVM. They matter because its pauses count as latency, and because on a small
+# machine it competes with the cell for CPU.
 
 SMALL_MACHINE_CPUS=4
 # A shorter run has failed early, or has taught the JVM little.

@@ -1,4 +1,4 @@
-# Names the programs that are missing, with the command that installs them on this system. Sourced by
+# Reports missing programs, with the command that installs them on this system. Sourced by
 # say.sh.
 
 OS_RELEASE=/etc/os-release

@@ -1,4 +1,4 @@
-# A cell among other machines: where it listens, and its TLS.
+# The network options of `vm-cell.sh up`: listen addresses and TLS.
 
 LOOPBACK=127.0.0.1
 CELL_SLUG_DEFAULT=bench

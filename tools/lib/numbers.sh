@@ -1,4 +1,4 @@
-# Numbers as people and the kernel write them.
+# Parses and formats numbers, for people and for the kernel's files.
 
 number_or_zero() { if [[ $1 =~ ^[0-9]+$ ]]; then printf '%s' "$1"; else printf 0; fi; }
 

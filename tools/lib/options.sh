@@ -1,4 +1,4 @@
-# How every script reads its command line, and what it answers to a wrong one.
+# Parses every script's command line, and reports usage errors.
 
 # wrong_use CAUSE: what was wrong with the command line; exit status 2.
 wrong_use() { SAID_STATUS=2 die "$(masked "$1")" "$SCRIPT -h"; }

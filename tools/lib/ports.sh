@@ -1,4 +1,4 @@
-# Ports and the few HTTP calls that the kit makes itself. Uses bash's own sockets, so that a machine
+# Assigns the ports, and makes the few HTTP calls that the scripts need. It uses Bash's own sockets, so that the machine
 # needs no curl.
 
 PORT_NAMES=(PG STATEPG STATE BROKER PROXY PROXY_ADMIN)

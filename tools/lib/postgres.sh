@@ -1,8 +1,8 @@
-# The two PostgreSQL servers of a cell: whose programs, whose data, which settings.
+# Configures the cell's two PostgreSQL servers: their programs, data directories and settings.
 #
-# QUEENCELL_PG_MODE is where the messages live: `embedded` (programs from the jar), `system` (those
-# of this machine) or `external` (a server that somebody else runs). QUEENCELL_STATEPG_MODE says
-# `embedded` or `external` of the tenant state. KEY below is PG or STATEPG.
+# QUEENCELL_PG_MODE selects the server for the messages: `embedded` (programs from the jar), `system` (this machine's
+# programs) or `external` (a server that somebody else runs). QUEENCELL_STATEPG_MODE selects the server for the tenant
+# state: `embedded` or `external`. KEY below is PG or STATEPG.
 
 PG_ROLE=queencell
 PG_DATABASE=queencell

@@ -1,9 +1,9 @@
-# What every script begins with: surroundings of the kit's own, an end that always says why, and the
-# parts of the kit, which only define functions and constants. A package brings a cell up, measures it and
-# takes it down on a system without awk, sed and grep (tests/scripts/package.bats).
+# Every script sources this first. It cleans the environment, installs an error trap, and loads the files of tools/lib,
+# which only define functions and constants. A package must be able to start, measure and stop a cell on a system
+# without awk, sed and grep (tests/scripts/package.bats).
 #
-# Locale, time zone, umask, options for bash, Java, PostgreSQL and grep: what the caller has set for
-# himself reaches neither these scripts nor the programs that they start. Only what is in KEPT stays.
+# The caller's locale, time zone, umask, and options for Bash, Java, PostgreSQL and grep reach neither these scripts nor
+# the programs that they start. Only the variables in KEPT are passed on.
 set -Eeuo pipefail
 # shellcheck source=/dev/null # checked on its own
 source "${BASH_SOURCE[0]%/*}/linux.sh"

@@ -1,5 +1,5 @@
-# Shows that a long step goes on: on a terminal the step's line counts the seconds, elsewhere a line goes to
-# standard error now and then. Sourced by say.sh.
+# Shows the progress of a long step. On a terminal, the step's line counts the seconds; otherwise a line goes to
+# standard error periodically. Sourced by say.sh.
 
 PROGRESS_LINE_EVERY_S=10
 PROGRESS_PID='' PROGRESS_IS_OFF=''

@@ -1,4 +1,4 @@
-# What `vm-cell.sh up` sets for a cell that serves strangers: the URL at which tenants reach it, and how many clusters it takes.
+# The options of `vm-cell.sh up` for a public service: the cell's public URL, and its capacity in clusters.
 
 PUBLIC_URL_PATTERN='^https?://([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?|\[[0-9a-f:.]{2,45}\])(:([1-9][0-9]{0,4}))?$'
 # As in CellRoutes.java.

@@ -1,4 +1,4 @@
-# secrets/queue-key, which seals the messages of encrypted queues: a cell starts only with the keys that its data needs.
+# Manages secrets/queue-key, the key for the messages of encrypted queues. A cell starts only if it has every key that its data needs.
 
 # Exit statuses of RestoreCheck.java.
 LACKS_KEY=3

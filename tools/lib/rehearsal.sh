@@ -1,5 +1,5 @@
-# A restored cell is a rehearsal until `up --take-over`. Original.java has the rules, and the services keep theirs by the
-# setting QUEENCELL_REHEARSAL.
+# A restored cell is a rehearsal (a test restore) until `up --take-over`. Original.java has the rules, and the setting
+# QUEENCELL_REHEARSAL tells the services to apply theirs.
 
 # What RoleCommand.java has printed.
 declare -gA ROLE=()

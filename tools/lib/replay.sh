@@ -1,5 +1,5 @@
 # Replays WAL onto the base backups of a restore, one server after the other, before anything connects to them. A server is
-# stopped again after its replay, and the restore goes on only if Replay.java finds that sound.
+# stopped again after its replay, and the restore goes on only if Replay.java accepts the result.
 
 replay_archives() {
   local name line gaps=''

@@ -1,4 +1,4 @@
-# What RestorePlan.java has decided, and the settings with which a server follows that plan.
+# Reads the restore plan from RestorePlan.java, and writes the PostgreSQL settings that carry it out.
 
 # What RestoreCommand.java has printed.
 declare -gA RESTORE=()

@@ -1,6 +1,6 @@
-# `vm-cell.sh up --restore DIR`: a new cell from a backup, as RestorePlan.java has decided.
+# `vm-cell.sh up --restore DIR`: creates a cell from a backup, following the plan of RestorePlan.java.
 #
-# Until the data is whole and checked, the home has the folder unfinished-restore/, and no service has run. The
+# Until the data is complete and verified, the home has the folder unfinished-restore/, and no service has run. The
 # folder holds the call's options and the files that were copied to conf/. Any `up` that finds the folder
 # restores again from the beginning.
 # shellcheck disable=SC2153 # restore-plan.sh sets RESTORE

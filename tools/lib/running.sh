@@ -1,4 +1,4 @@
-# Whether the cell of a home runs, and whether a command may touch it now.
+# Checks whether a home's cell is running, and whether a command may change it now.
 
 # home_is_up: the file `up` of a copy tells of the original.
 home_is_up() { [[ -e $QUEENCELL_HOME/up ]] && { ! is_displaced || of_units any was_moved_while_running; }; }

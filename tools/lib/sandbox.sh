@@ -1,5 +1,5 @@
-# Where a unit of root's systemd may write: in the home, and in the folders outside of it that the operator has
-# given to the unit by a link or a setting.
+# Lists the paths that a system unit of systemd may write: the home, and the outside folders that the operator has
+# assigned to the unit by a symbolic link or a setting.
 
 # sandbox_properties NAME: the unit's properties, one a line. Reads what build_unit and add_settings have set.
 sandbox_properties() {

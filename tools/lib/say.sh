@@ -1,7 +1,7 @@
-# How the kit talks: one line per step with its time, one clear block per failure.
+# The scripts' output: one line per step with its duration, and one block per failure.
 #
-# A failure always names the step, the cause and the command to look further; `die` prints them and
-# exits 1, and whoever has something to undo does it in an EXIT trap.
+# A failure always names the step, the cause, and a command for further diagnosis. `die` prints these and exits
+# with 1. A caller that must clean up does so in an EXIT trap.
 
 # The name a message starts with.
 : "${SAY_AS:=${0##*/}}"

@@ -1,6 +1,6 @@
-# A scratch cell is measured in place of a live one. It lies inside of the live cell's home, and so on the same disk, and
-# has that cell's caps, --enforce, TLS and plans. The owner's settings are not copied: they name the live cell's spool, WAL
-# archive and mail server.
+# Creates a scratch cell: a temporary cell that is measured in place of a live one. Its home is inside the live cell's
+# home, and so on the same disk. It has the live cell's caps, --enforce, TLS and plans. The operator's settings are not
+# copied, because they name the live cell's spool, WAL archive and mail server.
 
 SCRATCH_HOME=''
 

@@ -1,5 +1,5 @@
-# The cell's secrets: made at random by the first `up`, a file each, readable by the services' user and
-# nobody else. docs/operators/trouble.md says what replacing each one ends.
+# The cell's secrets. The first `up` generates them, one per file, and only the services' user can read them.
+# docs/operators/trouble.md describes the effect of replacing each one.
 
 SECRET_NAMES=(admin-token edge-token broker-token session-secret sqs-secret pg-password statepg-password operator-password)
 # A pattern for those that open a running cell, and that no data needs: a backup leaves them out.

@@ -1,6 +1,6 @@
-# Reads files of settings as people write them: NAME=VALUE lines, also with `export`, blanks around the
-# `=`, quotes, comments, a byte order mark and any line ends. A line that can't be read as it was
-# meant is refused by its number. Nothing in a file is ever run or expanded.
+# Parses settings files of NAME=VALUE lines. It accepts `export`, blanks around the `=`, quotes, comments, a byte order
+# mark and any line endings. It refuses a line that it can't parse reliably, and reports the line's number. Nothing in
+# a file is ever executed or expanded.
 
 # A service refuses a name in the owner's file that it does not know, so `up` comments these out.
 RETIRED_SETTINGS='QUEENCELL_PROXY_REPLICAS|QUEENCELL_LANES|QUEENCELL_COMMIT_LOAD_PERCENT|QUEENCELL_STATE_POINTS_DIR'

@@ -1,4 +1,4 @@
-# The standard shapes of load, by name: what a number is compared by.
+# The standard workloads (shapes), which make the results of different runs comparable.
 
 shape_usage() {
   cat <<'END'

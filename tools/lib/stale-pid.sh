@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Removes a postmaster.pid whose number belongs to another program. A power cut or kill -9 leaves that file
-# behind, and PostgreSQL refuses to start while any process has its number.
+# Removes a postmaster.pid whose pid belongs to another program. A power cut or kill -9 leaves that file
+# behind, and PostgreSQL refuses to start while any process has that pid.
 #
 #   stale-pid.sh DATA-DIR WAIT-S
 #
-# A server that really runs on the folder is found by where its processes stand, whatever their numbers;
-# what a killed one left gets WAIT-S seconds to end. Then the file stays, its process is printed, and the
-# status is 3. Runs as the owner of the data: the kernel shows nobody else where a process stands.
+# A server that really uses the folder is found by its processes' working directory, regardless of their pids.
+# The remaining processes of a killed server get WAIT-S seconds to exit. If one is still there, the script keeps
+# the file, prints that process, and exits with 3. It runs as the owner of the data, because the kernel shows
+# a process's working directory to nobody else.
 set -uo pipefail
 
 UPCOMING_PIDS=1000

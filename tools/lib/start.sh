@@ -1,4 +1,4 @@
-# The steps with which each path of `up` starts a cell that is stopped, in their order.
+# The steps that start a stopped cell, in order. All paths of `up` share them.
 
 # start_on_own_data: with the data that the home has, or with new databases.
 start_on_own_data() {

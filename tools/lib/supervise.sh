@@ -1,19 +1,19 @@
 #!/usr/bin/env bash
-# Keeps one process of a cell running where no systemd does: starts it, starts it again when it
-# exits, waiting longer each time, and ends it when told to. One supervisor per process; it runs as
-# the services' user inside the process's own cgroup, and needs nothing but bash and sleep.
+# Supervises one process of a cell without systemd: starts it, restarts it with a growing delay when it
+# exits, and stops it on request. Each process has its own supervisor, which runs as the services' user
+# in that process's cgroup, and needs only bash and sleep.
 #
 #   supervise.sh RUN-DIR NAME STOP-STEPS COMMAND…
 #
-# STOP-STEPS is what to do on SIGTERM: `SIGNAL:SECONDS` pairs, each signal sent when the one before
-# has not ended the process in its time ("INT:20 QUIT:5 KILL:5"). In RUN-DIR it keeps, per process:
+# STOP-STEPS says what to do on SIGTERM, as `SIGNAL:SECONDS` pairs ("INT:20 QUIT:5 KILL:5"). Each signal is
+# sent if the previous one has not stopped the process in time. RUN-DIR has these files for each process:
 #
 #   NAME.supervisor   its own pid, and that process's start time (in clock ticks since boot)
-#   NAME.pid          the process's pid; gone while there is none
+#   NAME.pid          the process's pid; absent while it is not running
 #   NAME.started      pid, start time in ticks and wall-clock second of the running process
-#   NAME.restarts     how often it was started again
-#   NAME.exit         how it ended last
-#   NAME.wait         while it waits to be started again: for how many milliseconds in all
+#   NAME.restarts     the number of restarts
+#   NAME.exit         how it last exited
+#   NAME.wait         during a restart delay: its total length in milliseconds
 #   NAME.tmp/         the process's temporary files, if it has the folder; emptied before each start
 #
 # Every exit leads to a restart, as with systemd's Restart=always: PostgreSQL exits with 0 after a signal.

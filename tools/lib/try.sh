@@ -1,5 +1,4 @@
-# `vm-cell.sh try`: up, tenants and one measured point in one command. The command removes no data and
-# leaves the cell up.
+# `vm-cell.sh try`: starts a cell, creates tenants and runs one load test. It deletes no data, and leaves the cell running.
 
 TRY_TENANTS=4
 # One CPU leaves another to the loader, also on a small machine.

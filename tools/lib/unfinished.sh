@@ -1,6 +1,6 @@
-# An `up` that was cut off (kill, hang-up, reboot) leaves the folder unfinished-up/ in the home. The folder holds
-# the settings from before that `up`, which come back when an `up` fails. The next `up` stops what the
-# first one had started, and goes on with the first one's options.
+# Resumes an interrupted `up`. An `up` that is cut off by a kill, a hang-up or a reboot leaves the folder unfinished-up/ in
+# the home. The folder holds the previous settings, which are restored if an `up` fails. The next `up` stops the processes
+# that the interrupted one had started, and continues with its options.
 
 # What an `up` changes before it knows that its options work.
 UP_SETTINGS=(cell.env secrets/{pg,statepg}-external-password)

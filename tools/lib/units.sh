@@ -1,4 +1,4 @@
-# The five processes of a cell: what each runs, with which settings, and with which signals it is stopped.
+# Defines the five processes of a cell: each one's command, settings and stop signals.
 
 UNIT_READY_DEADLINE_MS=$((60000 * PATIENCE))
 WARM_UP_MS_DEFAULT=180000

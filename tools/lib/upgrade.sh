@@ -1,4 +1,4 @@
-# `up` of another release on a home with data, and `vm-cell.sh rollback`. Upgrade.java decides the steps.
+# Upgrades a home's data when `up` runs with another release, and implements `vm-cell.sh rollback`. Upgrade.java decides the steps.
 
 declare -gA UPGRADE=()
 WAY_BACK_FOLDERS=(pg statepg run spool)
