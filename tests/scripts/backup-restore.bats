@@ -184,7 +184,7 @@ teardown() {
 
   run kit status
   exits 3
-  has 'pg has given up WAL'
+  has 'pg has deleted unarchived WAL'
   kit up
   run recover
   exits 1
@@ -513,7 +513,7 @@ teardown() {
   run kit backup "$BACKUP"
   exits 0
   has 'wait for the move of acme'
-  has 'a move has begun during the backup'
+  has 'a cluster move began during the backup'
 }
 
 @test "backup: work that takes the serving cell's disk is ended with its children" {

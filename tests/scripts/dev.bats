@@ -64,7 +64,7 @@ left_nothing() { nothing_runs "$TMPDIR" 2>/dev/null && [[ -z $(ls -A "$TMPDIR") 
   before=$(ls -lAR --full-time real)
   run dev --home real
   exits 1
-  has 'is no home that dev has made'
+  has 'was not created by dev'
   [[ $(ls -lAR --full-time real) == "$before" ]]
   run "$ROOT/vm-cell.sh" up --home made
   exits 1

@@ -14,7 +14,7 @@ cmd_backup() {
   if ((${#WORDS[@]} != 1)); then wrong_use 'backup takes the folder for the backups'; fi
   if [[ -n $OPT_KEEP ]]; then check_whole --keep "$OPT_KEEP" 1 "$BACKUPS_KEPT_MAX"; fi
   need_running_cell "$OPT_HOME"
-  if is_rehearsal; then die "this cell is a rehearsal, whose backup a restore could take for production's; if it replaces its original, run up --take-over first"; fi
+  if is_rehearsal; then die "this cell is a rehearsal, and a restore could mistake its backup for production's; to replace the original cell, run up --take-over first"; fi
   if [[ ! -r $QUEENCELL_ADMIN_TOKEN_FILE ]]; then die "can't read the cell's secrets; run this as the user who started the cell"; fi
   if [[ ! -t 2 ]]; then PROGRESS_IS_OFF=1; fi
   find_jdk
@@ -34,7 +34,7 @@ cmd_backup() {
   tell_state PUT "/api/cp/cells/$QUEENCELL_CELL_SLUG/backup" "$(json_object "backup_at_seconds:=$BACKUP_AT")"
   if [[ $HTTP_STATUS != 200 ]]; then note "the backup is complete, but status and the metrics don't know of it: $(state_failure)"; fi
   if is_archiving; then
-    if [[ -z ${made[HAS_BASE]} ]]; then die "${made[FOLDER]} has only the dumps, and can't serve --until"; fi
+    if [[ -z ${made[HAS_BASE]} ]]; then die "${made[FOLDER]} has only the dumps, so it can't be used for point-in-time recovery (--until)"; fi
     write_file "$(archive_backup_record)" 0644 <<<"$(recovery_needs "$DRAFT_SECRETS")"
     update_archive_marks
   fi
@@ -93,7 +93,7 @@ write_draft_between_moves() {
   write_draft
   while before=$LAST_MOVE && read_last_move && [[ $LAST_MOVE != "$before" ]]; do
     if ((++tries == BACKUP_TRIES)); then die "clusters have moved during each of $BACKUP_TRIES attempts; run this again when the moves are done"; fi
-    say 'a move has begun during the backup, which begins again'
+    say 'a cluster move began during the backup, so the backup begins again'
     write_draft
   done
 }
@@ -135,7 +135,7 @@ copy_settings() {
   local one said
   local -a files=(cell.env)
   for one in "$QUEENCELL_HOME"/{secrets,conf}/{*,.[!.]*}; do
-    if [[ -L $one && ! -e $one ]]; then die "$one is a link to $(readlink -- "$one"), which does not exist; mend or remove the link"; fi
+    if [[ -L $one && ! -e $one ]]; then die "$one is a link to $(readlink -- "$one"), which does not exist; fix or remove the link"; fi
     if [[ -e $one && $one != "$QUEENCELL_HOME"/@(secrets/$ACCESS_SECRETS|conf/*.unit.*) ]]; then files+=("${one#"$QUEENCELL_HOME"/}"); fi
   done
   (umask 077 && mkdir -- "$DRAFT"/{secrets,conf})

@@ -73,7 +73,7 @@ same_pg() (
   "parse_${1,,}" "$2"
   describe_pg "$1"
   if [[ -v $password && ${!password} != "$(secret_text "$(pg_get "$1" PASSWORD_FILE)" 2>/dev/null)" ]]; then
-    note "the URL has another password than the running cell, which keeps its own; to change it, run down first"
+    note "the URL has another password than the running cell, which keeps using the old one; to change it, run down first"
   fi
   [[ $(pg_get "$1" MODE) == "${mode:-embedded}" && $(pg_get "$1" JDBC_URL) == "$url" ]]
 )

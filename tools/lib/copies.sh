@@ -6,7 +6,7 @@ refuse_shared_folders() {
   if ! is_copy; then return 0; fi
   for one in "${HOME_DATA_FOLDERS[@]}" {pg,statepg}/pg_wal; do
     if [[ $QUEENCELL_HOME/$one -ef $HOME_WRITTEN_IN/$one ]]; then
-      die "$QUEENCELL_HOME is a copy of $HOME_WRITTEN_IN and shares $one with it; copy what that link leads to as well"
+      die "$QUEENCELL_HOME is a copy of $HOME_WRITTEN_IN and shares $one with it; copy that link's target too"
     fi
   done
 }

@@ -72,7 +72,7 @@ open_dev_home() {
   # A container that was killed and started again has its files.
   if [[ -n $DISPOSABLE ]] && is_dev_home; then (lock_home && empty_folder "$QUEENCELL_HOME"); fi
   if ! is_dev_home; then
-    is_unused "$QUEENCELL_HOME" || die "$QUEENCELL_HOME is not empty, and is no home that dev has made; choose another --home"
+    is_unused "$QUEENCELL_HOME" || die "$QUEENCELL_HOME is not empty, and was not created by dev; choose another --home"
     { mkdir -p -- "$QUEENCELL_HOME" && : >"$QUEENCELL_HOME/dev-home"; } 2>/dev/null ||
       die "can't write in $QUEENCELL_HOME as $(id -un)$(in_image "; mount a directory there that uid $EUID may write in")"
   fi

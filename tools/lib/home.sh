@@ -57,7 +57,7 @@ resolve_home() {
   while [[ $dir == */./* ]]; do dir=${dir//\/.\//\/}; done
   dir=${dir%/.} dir=${dir%/}
   if [[ -d $dir ]]; then dir=$(cd -- "$dir" && pwd -P); fi
-  if [[ -z $dir || $dir == / ]]; then wrong_use "--home is the root folder; it takes a folder of its own"; fi
+  if [[ -z $dir || $dir == / ]]; then wrong_use "--home is the root folder; it takes a dedicated folder"; fi
   if [[ $dir =~ $HOME_REFUSED_CHARACTERS ]]; then
     wrong_use "--home '$dir' has one of ' \" \` \$ % : ; | & < > * ? ! \\ [ ] { } or a control character in it; spaces and letters are fine"
   fi

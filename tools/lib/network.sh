@@ -12,7 +12,7 @@ check_network_options() {
   case $OPT_BROKER_AUTH in '' | 0 | 1) ;; *) wrong_use "--broker-auth is '$OPT_BROKER_AUTH'; it takes 1 (the broker's port needs its token) or 0 (it is open)" ;; esac
   if [[ ${OPT_TLS_CERT:+1} != "${OPT_TLS_KEY:+1}" ]]; then wrong_use "TLS takes both --tls-cert and --tls-key"; fi
   if [[ -n $OPT_NO_TLS && -n $OPT_TLS_CERT ]]; then wrong_use "--no-tls and --tls-cert exclude each other"; fi
-  if [[ -n $OPT_CELL && ! $OPT_CELL =~ ^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$ ]]; then wrong_use "--cell is '$OPT_CELL'; it takes 1 to 63 of a-z, 0-9 and '-', no '-' at either end"; fi
+  if [[ -n $OPT_CELL && ! $OPT_CELL =~ ^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$ ]]; then wrong_use "--cell is '$OPT_CELL'; it takes 1 to 63 characters of a-z, 0-9 and '-', with no '-' at either end"; fi
   # Links stay links: a renewal points them to new files.
   for option in OPT_TLS_CERT OPT_TLS_KEY; do
     if [[ ${!option} == [!/]* ]]; then printf -v "$option" '%s/%s' "$PWD" "${!option}"; fi
@@ -51,7 +51,7 @@ url_host() {
 take_network() {
   FORMER_BROKER_URL=${QUEENCELL_BROKER_URL:-}
   QUEENCELL_CELL_SLUG=${QUEENCELL_CELL_SLUG:-${OPT_CELL:-$CELL_SLUG_DEFAULT}}
-  if [[ ${OPT_CELL:-$QUEENCELL_CELL_SLUG} != "$QUEENCELL_CELL_SLUG" ]]; then wrong_use "this cell is called $QUEENCELL_CELL_SLUG, and its clusters refer to that name; --cell names a new cell"; fi
+  if [[ ${OPT_CELL:-$QUEENCELL_CELL_SLUG} != "$QUEENCELL_CELL_SLUG" ]]; then wrong_use "this cell is called $QUEENCELL_CELL_SLUG, and its clusters refer to that name; --cell can name only a new cell"; fi
   QUEENCELL_LISTEN=${OPT_LISTEN:-${QUEENCELL_LISTEN:-$LOOPBACK}}
   # Other machines' proxies may not know the token of a home from before there was one.
   if [[ ${QUEENCELL_LISTEN_BROKER:-$LOOPBACK} != "$LOOPBACK" ]]; then : "${QUEENCELL_BROKER_AUTH:=0}"; fi

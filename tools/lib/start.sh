@@ -166,7 +166,7 @@ start_state_and_broker() {
       step 'start queencell-broker' start_all broker
       return
     fi
-    note 'training the JVMs for fast starts would keep the tenants waiting; the next up after a down does it'
+    note 'the JVMs were not trained for fast starts, since tenants would have to wait; the next up after a down trains them'
   fi
   step 'start queencell-state and queencell-broker' start_side_by_side
 }

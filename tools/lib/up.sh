@@ -175,7 +175,7 @@ refuse_foreign_home() {
     if [[ $one == secrets && $(ls -A -- "$QUEENCELL_HOME/secrets")$'\n' == +(@($ACCESS_SECRETS|queue-key|sqs-secret)$'\n') ]]; then continue; fi
     # Settings may be there before the first `up`.
     if [[ $one == conf && -z $(find "$QUEENCELL_HOME/conf" -type f ! -name '*.local.env*' 2>/dev/null) ]]; then continue; fi
-    die "$QUEENCELL_HOME is not a cell's home and has a '$one' already, which a cell would take for its own; choose another --home"
+    die "$QUEENCELL_HOME is not a cell's home, and already contains '$one', a name that the cell uses itself; choose another --home"
   done
 }
 

@@ -209,8 +209,8 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
       case "off" -> "ask the operator to switch targets on, or pop the queue with a worker";
       case "unreadable" -> "set the URL and the secret again";
       default ->
-          "a 401 mostly means another secret, and a 404 or a redirect another URL;"
-              + " else see the endpoint's logs";
+          "a 401 usually means a wrong secret, and a 404 or a redirect a wrong URL;"
+              + " otherwise see the endpoint's logs";
     };
   }
 

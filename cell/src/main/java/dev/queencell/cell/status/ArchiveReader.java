@@ -92,8 +92,8 @@ final class ArchiveReader {
     if (givenUp.isEmpty()) {
       warnOfRecovery(recovery);
     }
-    givenUp.forEach(
-        server -> warnOfGap("%s has given up WAL that was filling its disk".formatted(server)));
+    givenUp.forEach(server ->
+        warnOfGap("%s has deleted unarchived WAL that was filling its disk".formatted(server)));
     if (servers.size() == 1) {
       warnings.add(
           "only %s is archived; the other server is external".formatted(servers.getFirst()));
@@ -152,7 +152,7 @@ final class ArchiveReader {
       }
       case "secrets_changed" ->
           warnings.add("recovery needs a new backup, since a secret or a key has changed");
-      case "" -> warnings.add("the tenant-state service does not tell the recovery point");
+      case "" -> warnings.add("the tenant-state service does not report the recovery point");
       default -> warnings.add("recovery needs a new backup: vm-cell.sh backup DIR takes one");
     }
   }

@@ -145,7 +145,7 @@ final class ClusterCommands extends CommandGroup {
     var response = plane.post("/deletions/postpone", Json.object());
     print(
         response,
-        "every tenant's idle time starts anew; closed tenants with a new date of deletion: "
+        "every tenant's idle time is reset; closed tenants with a new date of deletion: "
             + text(response, "closed_tenants"));
   }
 

@@ -87,7 +87,7 @@ final class RestoreCommand implements Runnable {
   private boolean isRestoredAlready(JsonNode taken) throws IOException {
     boolean isCopy = taken.at("/restored/cluster").asString("").equalsIgnoreCase(slug);
     if (!isCopy && !isSibling(taken)) {
-      throw nameTaken("is no new cluster of the tenant");
+      throw nameTaken("is the original cluster, or belongs to another tenant");
     }
     boolean hasMoved =
         !commands.plane.get(path(taken, "/move")).get("state").asString().equals("none");
@@ -140,7 +140,7 @@ final class RestoreCommand implements Runnable {
     }
     copy.fill(cell(made), namespace(made));
     var text =
-        "%s holds the backup of %s from %s: %s\nits messages have the age that they had then"
+        "%s holds the backup of %s from %s: %s\neach message has the same age as at that time"
             .formatted(newSlug, slug, made.at("/restored/backup_at").asString(), counts(made));
     report(hasReturned ? text + describeReturn(made) : text);
   }
@@ -161,7 +161,7 @@ final class RestoreCommand implements Runnable {
   private String whyAbsent(ObjectNode described) {
     if (described.has("original")) {
       return ("the backup holds nothing of the cluster %s, which was on the cell %s; if this is"
-              + " another cell's backup, give one of %2$s")
+              + " another cell's backup, give a backup of %2$s")
           .formatted(slug, described.at("/original/cell").asString());
     }
     var cluster = commands.plane.cluster(slug);
