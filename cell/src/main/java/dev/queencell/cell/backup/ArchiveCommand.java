@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 /** The command group {@code archive}: the steps of tools/lib/archive.sh that decide. */
 @Command(
     name = "archive",
-    description = "Begins, checks and ends the WAL archive, for vm-cell.sh up and down.",
+    description = "Starts, checks and stops WAL archiving, for vm-cell.sh up and down.",
     mixinStandardHelpOptions = true,
     subcommands = {
       ArchiveCommand.Begin.class,
@@ -25,12 +25,18 @@ import picocli.CommandLine.Parameters;
       ArchiveCommand.Lacks.class
     })
 public final class ArchiveCommand {
-  @Command(name = "begin", description = "Creates new folders, and prints their settings.")
+  @Command(name = "begin", description = "Creates new archive folders, and prints their settings.")
   static final class Begin extends HomeStep {
-    @Option(names = "--in", required = true, paramLabel = "DIR", description = "of --archive")
+    @Option(
+        names = "--in",
+        required = true,
+        paramLabel = "DIR",
+        description = "the directory of up --archive")
     private Path directory;
 
-    @Parameters(paramLabel = "SERVER", description = "those that the cell runs itself")
+    @Parameters(
+        paramLabel = "SERVER",
+        description = "the PostgreSQL servers that the cell runs itself")
     private List<Server> servers = List.of();
 
     @Override
@@ -63,7 +69,9 @@ public final class ArchiveCommand {
 
   @Command(name = "check", description = "Warns if a server can't archive into its folder.")
   static final class Check extends HomeStep {
-    @Parameters(paramLabel = "SERVER", description = "those that the cell runs itself")
+    @Parameters(
+        paramLabel = "SERVER",
+        description = "the PostgreSQL servers that the cell runs itself")
     private List<Server> servers = List.of();
 
     @Override
@@ -81,7 +89,9 @@ public final class ArchiveCommand {
     }
   }
 
-  @Command(name = "deleted", description = "Tells whether the home's folders were deleted.")
+  @Command(
+      name = "deleted",
+      description = "Reports whether the cell's archive folders were deleted.")
   static final class Deleted extends HomeStep {
     @Override
     protected Decision decide() {
@@ -89,12 +99,18 @@ public final class ArchiveCommand {
     }
   }
 
-  @Command(name = "end", description = "Tells a later recovery that the cell has outlived folders.")
+  @Command(
+      name = "end",
+      description =
+          "Records in archive folders that the cell kept running after it stopped using them.")
   static final class End extends HomeStep {
-    @Option(names = "--reason", required = true, description = "why the servers have left them")
+    @Option(
+        names = "--reason",
+        required = true,
+        description = "why the servers stopped using the folders")
     private String reason;
 
-    @Parameters(paramLabel = "FOLDER", description = "of the archive")
+    @Parameters(paramLabel = "FOLDER", description = "a folder of the archive")
     private List<Path> folders = List.of();
 
     @Override
@@ -109,7 +125,9 @@ public final class ArchiveCommand {
     }
   }
 
-  @Command(name = "lacks", description = "Says what the archive lacks of a cell that has stopped.")
+  @Command(
+      name = "lacks",
+      description = "Reports which WAL of a stopped cell is missing from the archive.")
   static final class Lacks extends HomeStep {
     @Override
     protected Decision decide() {
@@ -118,7 +136,7 @@ public final class ArchiveCommand {
         var wal = UnarchivedWal.read(home(), server);
         String lack;
         if (wal.lastGivenUp().isPresent()) {
-          lack = "the WAL that %s has given up".formatted(server);
+          lack = "the WAL that %s deleted to free its disk".formatted(server);
         } else if (!wal.waiting().isEmpty()) {
           lack = "the last WAL files of %s (%d)".formatted(server, wal.waiting().size());
         } else if (Files.exists(homeFolder.resolve(server.unit(), "postmaster.pid"))) {

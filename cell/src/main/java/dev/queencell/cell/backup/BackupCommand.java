@@ -22,16 +22,22 @@ public final class BackupCommand {
   private static final Duration ARCHIVER_IDLE_MAX = Duration.ofMinutes(11);
 
   abstract static class Step extends HomeStep {
-    @Option(names = "--draft", required = true, description = "the home's, among its backups")
+    @Option(
+        names = "--draft",
+        required = true,
+        description = "the folder of the unfinished backup, beside the other backups")
     Path draft;
 
-    @Option(names = "--cell-id", required = true, description = "in the tenant state")
+    @Option(names = "--cell-id", required = true, description = "the cell's id in the tenant state")
     private String cellId;
 
     @Option(names = "--home-mark", required = true, description = "the home's random name")
     private String homeMark;
 
-    @Option(names = "--home-born", required = true, description = "in seconds since the epoch")
+    @Option(
+        names = "--home-born",
+        required = true,
+        description = "when the home was created, in seconds since the epoch")
     private long homeBornSeconds;
 
     final Origin origin() {
@@ -42,12 +48,14 @@ public final class BackupCommand {
 
   @Command(
       name = "prune",
-      description = "Deletes surplus backups and their WAL, unless the archive is away.")
+      description = "Deletes surplus backups and their WAL, unless the archive is unreachable.")
   static final class Prune extends Step {
-    @Option(names = "--keep", description = "how many of the home's backups stay; default all")
+    @Option(names = "--keep", description = "how many of the home's backups to keep; default all")
     private Optional<Integer> keep = Optional.empty();
 
-    @Option(names = "--made", description = "the backup that was just taken; none beforehand")
+    @Option(
+        names = "--made",
+        description = "the backup that was just taken; omitted when pruning before a backup")
     private Optional<Path> made = Optional.empty();
 
     @Override
@@ -96,15 +104,23 @@ public final class BackupCommand {
     }
   }
 
-  @Command(name = "publish", description = "Gives the draft its facts, markers and name.")
+  @Command(
+      name = "publish",
+      description = "Completes the draft: writes its metadata and archive markers, and renames it.")
   static final class Publish extends Step {
-    @Option(names = "--at", required = true, description = "its start, in seconds since the epoch")
+    @Option(
+        names = "--at",
+        required = true,
+        description = "when the backup started, in seconds since the epoch")
     private long atSeconds;
 
-    @Option(names = "--database-bytes", required = true, description = "of both databases")
+    @Option(
+        names = "--database-bytes",
+        required = true,
+        description = "the total size of both databases")
     private long databaseBytes;
 
-    @Option(names = "--secrets", required = true, description = "the digest of those in the draft")
+    @Option(names = "--secrets", required = true, description = "the digest of the draft's secrets")
     private String secretsDigest;
 
     @Option(names = "--with-base", description = "the draft has verified base backups")

@@ -12,14 +12,18 @@ abstract class HomeStep extends DecidingCommand {
   @Option(names = "--home", required = true, paramLabel = "DIR", description = "the cell's home")
   Path homeFolder;
 
-  @Option(names = "--user", required = true, paramLabel = "NAME", description = "of the services")
+  @Option(
+      names = "--user",
+      required = true,
+      paramLabel = "NAME",
+      description = "the user that runs the services")
   private String user;
 
   @Option(
       names = "--share-seconds",
       required = true,
       paramLabel = "S",
-      description = "how long the archive's share may take to respond")
+      description = "the timeout for the archive's network share")
   private int shareSeconds;
 
   final CellHome home() {

@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "cgroup",
-    description = "Control groups of a cell: one parent with the caps, a child for each process.",
+    description = "Manages a cell's cgroups: a parent with the caps, and a child for each process.",
     mixinStandardHelpOptions = true)
 public final class CgroupCommand {
   @Command(
@@ -17,7 +17,10 @@ public final class CgroupCommand {
       description = "Changes the caps and reads them back from the kernel.",
       mixinStandardHelpOptions = true)
   void caps(
-      @Option(names = "--name", required = true, description = "the parent: queencell…")
+      @Option(
+              names = "--name",
+              required = true,
+              description = "the parent cgroup's name, which starts with queencell")
           String name,
       @Option(names = "--cpus", defaultValue = "0", description = "cap in CPUs; 0 = none")
           double cpus,
@@ -39,7 +42,10 @@ public final class CgroupCommand {
       description = "Removes the groups; refuses while a process is in one of them.",
       mixinStandardHelpOptions = true)
   void remove(
-      @Option(names = "--name", required = true, description = "the parent: queencell…")
+      @Option(
+              names = "--name",
+              required = true,
+              description = "the parent cgroup's name, which starts with queencell")
           String name) {
     Detection.required().remove(name);
   }

@@ -36,22 +36,26 @@ public final class PlanCommand extends Subcommand implements Runnable {
 
   /** The mutually exclusive options that choose the output format of {@code plan}. */
   private static final class Format {
-    @Option(names = "--json", description = "the whole plan as JSON")
+    @Option(names = "--json", description = "print the whole plan as JSON")
     private boolean json;
 
-    @Option(names = "--explain", description = "every number with its reason")
+    @Option(names = "--explain", description = "print every number with its reason")
     private boolean explain;
 
-    @Option(names = "--postgres", description = "postgresql.conf lines of the messages' server")
+    @Option(
+        names = "--postgres",
+        description = "print postgresql.conf lines for the messages' server")
     private boolean postgres;
 
-    @Option(names = "--statepg", description = "postgresql.conf lines of the tenants' server")
+    @Option(
+        names = "--statepg",
+        description = "print postgresql.conf lines for the tenant state's server")
     private boolean tenantState;
 
     @Option(
         names = "--jvm",
         paramLabel = "NAME",
-        description = "JVM flags of broker, proxy or state, one a line")
+        description = "print the JVM flags of broker, proxy or state, one per line")
     private String jvm;
 
     @Option(
@@ -59,7 +63,7 @@ public final class PlanCommand extends Subcommand implements Runnable {
         arity = "0..1",
         fallbackValue = "broker",
         paramLabel = "NAME",
-        description = "KEY=VALUE lines for broker (default), proxy or state")
+        description = "print KEY=VALUE lines for broker (default), proxy or state")
     private String environment;
   }
 

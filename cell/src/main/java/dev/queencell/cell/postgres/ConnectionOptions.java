@@ -21,7 +21,7 @@ public final class ConnectionOptions {
       names = {"--jdbc-url", "--url"},
       required = true,
       paramLabel = "URL",
-      description = "like jdbc:postgresql://127.0.0.1:5466/queencell")
+      description = "such as jdbc:postgresql://127.0.0.1:5466/queencell")
   private String jdbcUrl;
 
   @Option(names = "--user", required = true, paramLabel = "NAME", description = "database role")
@@ -30,7 +30,7 @@ public final class ConnectionOptions {
   @Option(
       names = "--password-file",
       paramLabel = "FILE",
-      description = "file that holds the password; without it $PGPASSWORD")
+      description = "file that holds the password; default $PGPASSWORD")
   private Path passwordFile;
 
   /**

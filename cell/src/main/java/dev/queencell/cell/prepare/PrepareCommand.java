@@ -20,8 +20,9 @@ import picocli.CommandLine.Option;
     name = "prepare",
     description = {
       "Prepares a cell's home as its cell.env specifies. Prints a line 'VALUE|NOTE'",
-      "after each step. VALUE is PostgreSQL's bin directory; then empty, for each existing server",
-      "checked and for the prepared databases; then the mechanism that enforces the cap."
+      "after each step. The first VALUE is PostgreSQL's bin directory. VALUE is empty after the",
+      "check of each existing server, and after the databases are prepared. The last VALUE is",
+      "the mechanism that enforces the caps."
     })
 public final class PrepareCommand extends Subcommand implements Runnable {
   /** After so long the driver leaves a frozen host for the next one. */

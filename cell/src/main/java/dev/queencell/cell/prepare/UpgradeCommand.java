@@ -21,23 +21,32 @@ public final class UpgradeCommand extends DecidingCommand {
   @Option(names = "--home", required = true, paramLabel = "DIR", description = "the cell's home")
   private Path home;
 
-  @Option(names = "--broker", required = true, paramLabel = "JAR", description = "is to run")
+  @Option(
+      names = "--broker",
+      required = true,
+      paramLabel = "JAR",
+      description = "the new broker jar")
   private Path broker;
 
-  @Option(names = "--state", required = true, paramLabel = "JAR", description = "is to run")
+  @Option(
+      names = "--state",
+      required = true,
+      paramLabel = "JAR",
+      description = "the new tenant-state jar")
   private Path state;
 
   @Option(
       names = "--embedded",
       paramLabel = "DIR",
-      description = "a data directory that the PostgreSQL of this jar is to open")
+      description = "a data directory that this jar's PostgreSQL must be able to open")
   private List<Path> embedded = List.of();
 
   @Option(
       names = "--copy",
       arity = "3",
       paramLabel = "MIB",
-      description = "for a way back: the size of the data, the free space, and the cell's own need")
+      description =
+          "for the rollback copy: the data's size, the free space, and the space that the cell needs")
   private long[] copy;
 
   @Override

@@ -19,7 +19,8 @@ import picocli.CommandLine.Parameters;
 /** The subcommand {@code replay}, which prints the verdict on a {@link Replay}. */
 @Command(
     name = "replay",
-    description = "Judges a server's replay of WAL by its log, which it reads from standard input.")
+    description =
+        "Reads a server's log from standard input, and checks whether its WAL replay succeeded.")
 public final class ReplayCommand extends DecidingCommand {
   @Parameters(paramLabel = "DIR", description = "the server's data directory")
   private Path data;

@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
 /**
  * The subcommand {@code restore}, which prints a {@link BackupChoice} and its {@link RestorePlan}.
  */
-@Command(name = "restore", description = "Prints which backup and which WAL a restore takes.")
+@Command(name = "restore", description = "Prints which backup and which WAL a restore will use.")
 public final class RestoreCommand extends DecidingCommand {
   @Parameters(paramLabel = "DIR", description = "a backup, or a folder of backups")
   private Path folder;
@@ -26,16 +26,22 @@ public final class RestoreCommand extends DecidingCommand {
   @Option(names = "--until", paramLabel = "WHEN", description = "latest, backup or a time")
   private String untilText = "";
 
-  @Option(names = "--from-archive", paramLabel = "DIR", description = "if the archive has moved")
+  @Option(
+      names = "--from-archive",
+      paramLabel = "DIR",
+      description = "the archive's location, if it has moved")
   private Path movedTo;
 
   @Option(names = "--shares-state", description = "restores only the messages")
   private boolean sharesState;
 
-  @Option(names = "--user", paramLabel = "NAME", description = "who may read the archive")
+  @Option(names = "--user", paramLabel = "NAME", description = "the user that may read the archive")
   private String user = "";
 
-  @Option(names = "--share-seconds", paramLabel = "S", description = "how long a share may take")
+  @Option(
+      names = "--share-seconds",
+      paramLabel = "S",
+      description = "the timeout for a network share")
   private int shareSeconds = 60;
 
   @Override

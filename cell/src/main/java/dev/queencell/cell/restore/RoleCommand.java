@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 /** The subcommand {@code role}, which prints what a restored cell gets of its {@link Original}. */
 @Command(
     name = "role",
-    description = "Prints the settings of a rehearsal, or of a cell that takes over.")
+    description = "Prints the settings of a restored cell, as a rehearsal or as a replacement.")
 public final class RoleCommand extends DecidingCommand {
   @Parameters(paramLabel = "FILE", description = "the original's cell.env")
   private Path file;

@@ -18,18 +18,20 @@ import picocli.CommandLine.ParameterException;
 @Command(
     name = "status",
     description = {
-      "Prints the caps in force, every process and the settings of a cell.",
-      "Exits 0 when all is well, 3 when something is not, 4 when nothing is up."
+      "Prints a cell's current caps, its processes and its settings.",
+      "Exits with 0 if the cell is healthy, 3 if it is unhealthy, and 4 if it is not running."
     })
 public final class StatusCommand extends Subcommand implements Callable<Integer> {
 
   @Option(names = "--home", required = true, paramLabel = "DIR", description = "the cell's home")
   private Path folder;
 
-  @Option(names = "--json", description = "for machines")
+  @Option(names = "--json", description = "print JSON")
   private boolean json;
 
-  @Option(names = "--summary", description = "of a healthy cell, only what up prints")
+  @Option(
+      names = "--summary",
+      description = "for a healthy cell, print only the summary that up shows")
   private boolean summary;
 
   @Option(

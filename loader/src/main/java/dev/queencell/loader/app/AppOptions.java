@@ -14,7 +14,7 @@ final class AppOptions {
           "app-orders",
           "queue of the orders; the invoices' queue has the suffix '-invoices'");
   static final Option<Double> RATE =
-      Option.decimal("rate", 200, 0.001, 1e7, "messages/s", "orders offered");
+      Option.decimal("rate", 200, 0.001, 1e7, "messages/s", "rate of new orders");
   static final Option<Double> SKEW =
       Option.decimal(
           "skew",
@@ -35,19 +35,29 @@ final class AppOptions {
           0,
           1,
           "",
-          "share of the orders that shipping fails once and then completes");
+          "fraction of the orders that fail once in shipping and then succeed");
   static final Option<Double> POISON_SHARE =
       Option.decimal(
-          "poison-share", 0.002, 0, 1, "", "share of the orders that shipping fails every time");
+          "poison-share",
+          0.002,
+          0,
+          1,
+          "",
+          "fraction of the orders that always fail in shipping (poison messages)");
   static final Option<Integer> RETRY_LIMIT =
       Option.integer(
-          "retry-limit", 3, 0, 1000, "", "queue option: failures before an order is a dead letter");
+          "retry-limit",
+          3,
+          0,
+          1000,
+          "",
+          "the queue's retry limit, after which an order is dead-lettered");
   static final Option<Boolean> TRANSACTIONS =
       Option.flag(
           "transactions",
           true,
-          "billing acks orders and pushes their invoices in one transaction; else it pushes, then"
-              + " acks");
+          "billing acks orders and pushes their invoices in one transaction; if false, it"
+              + " pushes first and then acks");
 
   static final OptionSet SET =
       OptionSet.ofMode(

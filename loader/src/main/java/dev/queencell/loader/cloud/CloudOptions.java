@@ -21,7 +21,7 @@ final class CloudOptions {
           null,
           "https?://.+",
           "http://HOST:PORT or https://HOST:PORT",
-          "the target's URL (default: from cell.env, else http://127.0.0.1:6711 for proxy,"
+          "the URL of the proxy or broker (default: from cell.env, else http://127.0.0.1:6711 for proxy,"
               + " :6632 for broker)");
   static final Option<String> TLS_CERT =
       Option.any(
@@ -36,7 +36,8 @@ final class CloudOptions {
           "the file that -mode provision wrote (default: tenants.json in the cell's home,"
               + " else in the working directory)");
   static final Option<Integer> TENANTS =
-      Option.integer("tenants", 0, 0, 100_000, "", "how many of the file's tenants; 0 = all");
+      Option.integer(
+          "tenants", 0, 0, 100_000, "", "how many of the file's tenants to use; 0 = all");
   static final Option<Boolean> BROKER_TENANT_HEADER =
       Option.flag("broker-tenant-header", true, "send x-queen-tenant when the target is a broker");
   static final Option<Boolean> SHARED_QUEUE =
@@ -62,13 +63,13 @@ final class CloudOptions {
               0,
               100_000,
               "threads",
-              "with -send: so many threads of all tenants call the library's send in a closed loop,"
-                  + " and the consumers are the threads of its worker; 0 = send at -rate")
+              "with -send, the total number of threads that call the library's send in a closed loop;"
+                  + " the consumers are then threads of the library's worker; 0 = send at -rate")
           .onlyWith(RunOptions.SEND);
   static final Option<Integer> CONSUMERS =
       Option.integer("consumers-per-tenant", 1, 0, 10_000, "", "consumers of each tenant");
   static final Option<Double> ACTIVE_FRACTION =
-      Option.decimal("active-fraction", 1, 0.0001, 1, "", "share of the tenants that produce");
+      Option.decimal("active-fraction", 1, 0.0001, 1, "", "fraction of the tenants that produce");
   static final Option<Integer> ACTIVE_TENANTS =
       Option.integer(
           "active-tenants", 0, 0, 100_000, "", "tenants that produce; 0 = use -active-fraction");
@@ -95,7 +96,7 @@ final class CloudOptions {
           0,
           1,
           "",
-          "share of a -crowd that opens a new connection for each push");
+          "with -crowd, the fraction of tenants that open a new connection for each push");
   static final Option<Double> PAUSE_FRACTION =
       Option.decimal(
           "pause-fraction",
@@ -103,7 +104,7 @@ final class CloudOptions {
           0,
           1,
           "",
-          "share of a -crowd that alternately sends and pauses, for -pause-sec each");
+          "with -crowd, the fraction of tenants that alternately send and pause, for -pause-sec each");
   static final Option<Integer> PAUSE_SEC =
       Option.integer("pause-sec", 10, 1, RunOptions.DAY_SECONDS, "s", "length of a tenant's pause")
           .onlyWith(PAUSE_FRACTION);
@@ -114,7 +115,7 @@ final class CloudOptions {
           0,
           1,
           "",
-          "share of a -crowd that sends each push to a new partition");
+          "with -crowd, the fraction of tenants that send each push to a new partition");
   static final Option<Integer> MIN_POP_WAIT =
       Option.integer(
           "min-pop-wait",
@@ -132,14 +133,14 @@ final class CloudOptions {
           0,
           1_000,
           "",
-          "receive by a target of this concurrency on loopback, in place of consumers; 0 = pop");
+          "receive messages through a webhook (a target) on loopback, with this many concurrent calls; 0 = use consumers");
   static final Option<Integer> CALL_MS =
-      Option.integer("call-ms", 0, 0, 60_000, "ms", "how long the target takes for each call")
+      Option.integer("call-ms", 0, 0, 60_000, "ms", "how long the webhook takes to respond")
           .onlyWith(CALLS_PER_TENANT);
   static final Option<String> CALL_DELIVERY =
       Option.choice(
               "call-delivery",
-              "the delivery of a queue with a target; shared has no order to check",
+              "the delivery mode of a queue with a webhook; with shared, the order is not verified",
               "ordered",
               "shared")
           .onlyWith(CALLS_PER_TENANT);
@@ -147,8 +148,8 @@ final class CloudOptions {
   static final Option<String> DELIVERY =
       Option.choice(
               "delivery",
-              "the queue's delivery mode; any but span ends the queue's name; jobs is for -senders,"
-                  + " which then name no partition",
+              "the queue's delivery mode, which is appended to the queue's name unless it is span;"
+                  + " jobs is for -senders, which then send without a partition",
               "span",
               "shared",
               "ordered",
@@ -185,8 +186,8 @@ final class CloudOptions {
   static final OptionSet SET =
       OptionSet.ofMode(
               "cloud",
-              "Loads a proxy or a broker with many tenants' messages at a fixed rate, consumes them"
-                  + " and accounts for every one.")
+              "Sends many tenants' messages to a proxy or a broker at a fixed rate, consumes them,"
+                  + " and verifies the delivery of each one.")
           .with(
               Home.HOME,
               BrokerToken.FILE,
@@ -215,7 +216,8 @@ final class CloudOptions {
   private CloudOptions() {}
 
   private static Option<Option.Nested> side(String name) {
-    var text = "the options of side %s alone, with -sides".formatted(name.toUpperCase(Locale.ROOT));
+    var text =
+        "options that apply only to side %s, with -sides".formatted(name.toUpperCase(Locale.ROOT));
     return new Option<>(
         "side-" + name,
         new Option.Nested(""),

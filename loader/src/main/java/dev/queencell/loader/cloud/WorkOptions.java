@@ -21,7 +21,7 @@ final class WorkOptions {
       Option.integer("job-ms", 50, 0, 3_600_000, "ms", "simulated processing time per job");
   static final Option<Double> FAIL_SHARE =
       Option.decimal(
-          "fail-share", 0, 0, 1, "", "share of the jobs that fail on their first attempt");
+          "fail-share", 0, 0, 1, "", "fraction of the jobs that fail on their first attempt");
   static final Option<Integer> STUCK =
       Option.integer(
           "stuck",
@@ -53,8 +53,8 @@ final class WorkOptions {
   static final OptionSet SET =
       OptionSet.ofMode(
               "work",
-              "Offers jobs to each tenant's workers at a fixed rate, and accounts for every job and"
-                  + " every lease.")
+              "Simulates a work queue: sends jobs to each tenant's workers at a fixed rate, and"
+                  + " verifies every job and every lease.")
           .with(
               Home.HOME,
               BrokerToken.FILE,

@@ -23,7 +23,7 @@ final class HangingTargets {
   static final Kind KIND =
       new Kind(
           "hanging-targets",
-          "20 on free: their targets hang, drip, or send without end",
+          "20 on free: their webhooks hang, respond very slowly, or never finish responding",
           HangingTargets::of);
 
   private static final String HOST = "127.0.0.1";

@@ -38,7 +38,7 @@ public final class NeighboursMode {
           null,
           "[a-z0-9-]+(,[a-z0-9-]+)*",
           "names, separated by commas",
-          "the kinds of neighbour to run (default: all)");
+          "the noisy-neighbour scenarios to run (default: all)");
   private static final Option<String> SECOND_CELL =
       Option.text(
           "second-cell",
@@ -46,14 +46,13 @@ public final class NeighboursMode {
           "[a-z0-9-]+",
           "slug",
           "a registered cell, for move-in and move-out, which are skipped without one");
-  private static final Option<Boolean> LIST = Option.flag("list", false, "only print the kinds");
+  private static final Option<Boolean> LIST = Option.flag("list", false, "only list the kinds");
   private static final Option<Integer> SECONDS =
       Option.integer("seconds", 10, 1, 60, "s", "length of the load of each kind");
   private static final Option<Integer> QUIET_TENANTS =
       Option.integer("quiet-tenants", 3, 1, 50, "", "tenants that send 10 messages a second each");
   private static final Option<Double> P99_MS =
-      Option.decimal(
-          "p99-ms", 250, 1, 600_000, "ms", "the highest p99 that a quiet tenant may have");
+      Option.decimal("p99-ms", 250, 1, 600_000, "ms", "the limit for a quiet tenant's p99 latency");
 
   public static final OptionSet OPTIONS =
       OptionSet.ofMode(

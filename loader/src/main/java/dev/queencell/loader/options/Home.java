@@ -17,7 +17,7 @@ public record Home(Path directory, Map<String, String> settings) {
       Option.any(
           "home",
           "a directory",
-          "the cell's home, whose cell.env supplies defaults (default: QUEENCELL_HOME, else"
+          "the cell's data directory, whose cell.env supplies defaults (default: QUEENCELL_HOME, else"
               + " ./.cell)");
 
   /**

@@ -18,7 +18,7 @@ import picocli.CommandLine.Model.OptionSpec;
 public record OptionSet(String command, String summary, List<Option<?>> options) {
   /** Chooses the mode; every mode has it. */
   public static final Option<String> MODE =
-      Option.text("mode", "max", ".+", "the name of a mode", "what to run");
+      Option.text("mode", "max", ".+", "the name of a mode", "the workload to run");
 
   private static final int HELP_WIDTH = 100;
 
@@ -55,7 +55,7 @@ public record OptionSet(String command, String summary, List<Option<?>> options)
     spec.addOption(
         OptionSpec.builder("-h", "-help", "--help")
             .usageHelp(true)
-            .description("prints this")
+            .description("print this help")
             .build());
     return new CommandLine(spec);
   }

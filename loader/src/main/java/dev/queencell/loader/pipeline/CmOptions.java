@@ -11,27 +11,34 @@ import dev.queencell.loader.run.RunOptions;
  */
 final class CmOptions {
   static final Option<Integer> PROPERTIES =
-      Option.integer("properties", 1000, 1, 1_000_000, "", "partitions of every queue");
+      Option.integer(
+          "properties",
+          1000,
+          1,
+          1_000_000,
+          "",
+          "hotel properties; each is one partition of every queue");
   static final Option<Double> RATE_EVENTS =
-      Option.decimal("rate-events", 100, 0.001, 1e7, "events/s", "total rate of both flows");
+      Option.decimal(
+          "rate-events", 100, 0.001, 1e7, "events/s", "total rate of the pipeline's two flows");
   static final Option<String> LOGDIR =
       Option.any(
           "logdir",
           "a directory",
-          "where produced.meta and the stage logs are (RUN-ID-logs in -out)");
+          "the directory for produced.meta and the stages' logs (default: RUN-ID-logs in -out)");
   static final Option<Boolean> VERIFY_ONLY =
       Option.flag("verify-only", false, "send no load, only verify the logs in -logdir");
   static final Option<Boolean> WARMUP =
       Option.flag(
           "warmup",
           true,
-          "sequence 0 of every property goes through both flows before the schedule starts");
+          "send each property's first event (sequence 0) through both flows before the load starts");
   static final Option<Boolean> FINAL_TARGETED =
       Option.flag(
           "final-targeted",
           true,
-          "final stages have a consumer per property that pops its partition by name; else -workers pop"
-              + " any partitions");
+          "the final stages have one consumer per property, which pops its partition by name; if"
+              + " false, -workers consumers pop from any partition");
   static final Option<Boolean> INTERMEDIATE_TARGETED =
       Option.flag(
           "intermediate-targeted",
@@ -39,12 +46,12 @@ final class CmOptions {
           "like -final-targeted, for the stages that push to the next queue");
   static final Option<Integer> WORKERS =
       Option.integer(
-          "workers", 64, 1, 100_000, "", "consumers of a stage that pops any partitions");
+          "workers", 64, 1, 100_000, "", "consumers of each stage that pops from any partition");
   static final Option<Boolean> GATHER =
       Option.flag(
           "gather",
           false,
-          "-workers work on all properties of a pop at once, then push once and ack once");
+          "each of the -workers processes all properties of a pop concurrently, and then sends one push and one ack");
   static final Option<Integer> WORK_MIN_MS =
       Option.integer(
           "work-min-ms", 10, 0, 600_000, "ms", "minimum processing time of a property's batch");
@@ -52,7 +59,7 @@ final class CmOptions {
       Option.integer(
           "work-max-ms", 30, 0, 600_000, "ms", "maximum processing time of a property's batch");
   static final Option<Integer> OTA_GROUPS =
-      Option.integer("ota-groups", 5, 1, 100, "", "groups on each flow's last queue");
+      Option.integer("ota-groups", 5, 1, 100, "", "consumer groups on each flow's last queue");
 
   static final OptionSet SET =
       OptionSet.ofMode(

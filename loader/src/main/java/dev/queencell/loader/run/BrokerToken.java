@@ -20,7 +20,7 @@ public final class BrokerToken {
       Option.any(
           "broker-token-file",
           "a file",
-          "the broker's token (default: the home's, which is sent only to the home's broker)");
+          "the file with the broker's token (default: the cell's token, which is sent only to that cell's broker)");
 
   private BrokerToken() {}
 

@@ -26,7 +26,8 @@ public final class RunOptions {
           "two targets, such as proxy,broker",
           "alternate between two targets in time slices, instead of loading -target");
   public static final Option<String> TARGET =
-      Option.choice("target", "where the load goes", "proxy", "broker").unless(SIDES);
+      Option.choice("target", "the service that receives the load", "proxy", "broker")
+          .unless(SIDES);
   public static final Option<Integer> SEED =
       Option.integer(
           "seed",
@@ -51,7 +52,7 @@ public final class RunOptions {
           0,
           DAY_SECONDS,
           "s",
-          "the rate rises linearly for this long at the start of -duration");
+          "length of the ramp-up at the start of -duration, in which the rate rises linearly");
   public static final Option<Boolean> CROWD =
       Option.flag(
           "crowd",
@@ -65,7 +66,7 @@ public final class RunOptions {
       Option.flag(
           "send",
           false,
-          "messages go one by one through the client's producer, which batches and retries");
+          "send single messages through the Java library's producer, which batches and retries");
   public static final Option<Integer> MAX_INFLIGHT =
       Option.integer(
           "max-inflight",
@@ -95,7 +96,7 @@ public final class RunOptions {
       Option.flag(
           "auto-ack",
           false,
-          "the broker acks inside the pop: at most once, so a lost response loses its messages");
+          "the broker acks messages as it delivers them (at most once), so a lost response loses them");
   public static final Option<Boolean> MANUAL_ACK =
       Option.flag(
           "manual-ack",
@@ -135,7 +136,7 @@ public final class RunOptions {
   public static final Option<String> PAYLOAD_FILL =
       Option.choice(
           "payload-fill",
-          "what payloads are filled with: text compresses 3:1, and random, like encrypted data, by under a fifth",
+          "the payloads' content; text compresses 3:1, while random shrinks by less than a fifth, like encrypted data",
           "text",
           "constant",
           "random");
@@ -211,7 +212,7 @@ public final class RunOptions {
               Judge.ANY_TENANT,
               100_000,
               "",
-              "number of the tenant whose messages -fault hits; -1 = any")
+              "number of the tenant whose messages -fault affects; -1 = any")
           .onlyWith(FAULT);
   public static final Option<String> OUT =
       Option.text("out", ".", ".+", "a directory", "output directory");

@@ -19,7 +19,7 @@ final class ThroughputOptions {
           "pop from any partition; if false, each consumer pops its share of the partitions"
               + " by name");
   static final Option<Double> RATE =
-      Option.decimal("rate", 1000, 0.001, 1e8, "messages/s", "offered");
+      Option.decimal("rate", 1000, 0.001, 1e8, "messages/s", "rate at which messages are pushed");
   static final Option<Integer> ACTIVE_PARTITIONS =
       Option.integer(
           "active-partitions",
@@ -48,7 +48,7 @@ final class ThroughputOptions {
   private static final Option<Integer> RETRIES_OF_ALL =
       Option.integer("retries", 2, 0, 100, "", "retries of a failed push or ack");
   private static final Option<Integer> RACING_CONSUMERS =
-      Option.integer("consumers", 4, 1, 10_000, "", "consumers that race for the partitions");
+      Option.integer("consumers", 4, 1, 10_000, "", "consumers that compete for the partitions");
 
   static final OptionSet MAX =
       ofBoth(
@@ -60,8 +60,8 @@ final class ThroughputOptions {
   static final OptionSet OPENLOOP =
       ofBoth(
               "openloop",
-              "Pushes to one queue at a fixed rate, whatever the broker does, and drains it with"
-                  + " closed-loop consumers.")
+              "Pushes to one queue at a fixed rate, regardless of the broker's speed (open loop), and"
+                  + " drains it with closed-loop consumers.")
           .with(RATE, RunOptions.MAX_INFLIGHT.withDefault(20_000), RunOptions.PACERS)
           .with(RunOptions.RAMP_SEC, ACTIVE_PARTITIONS, RunOptions.VERIFY.withDefault(false))
           .with(RunOptions.FAIL_ON_VERIFY, RunOptions.FAULT, RunOptions.SEND)

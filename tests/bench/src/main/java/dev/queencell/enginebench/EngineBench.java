@@ -24,16 +24,16 @@ import picocli.CommandLine.ParameterException;
     sortOptions = false,
     usageHelpWidth = 120,
     description = {
-      "Runs a workload against the broker's engine and a PostgreSQL of its own, without HTTP.",
-      "The broker's settings in the environment apply. The data lie in TMPDIR."
+      "Runs a workload against the broker's engine and a temporary PostgreSQL, without HTTP.",
+      "The broker's settings in the environment apply. The data is stored in TMPDIR."
     },
     exitCodeListHeading = "Exit codes:%n",
     exitCodeList = {
       "0:all offsets are verified, and 99%% of the rate was delivered",
       "1:a call failed, or a group's offsets are wrong",
-      "2:wrong command line",
-      "3:all offsets are verified, but the rate was not held",
-      "4:stopped for lack of disk"
+      "2:invalid command line",
+      "3:all offsets are verified, but the rate was not sustained",
+      "4:stopped for lack of disk space"
     })
 public final class EngineBench extends Subcommand implements Callable<Integer> {
   static final int HELD = 0;

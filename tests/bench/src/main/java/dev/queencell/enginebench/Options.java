@@ -25,22 +25,27 @@ final class Options {
   @Option(
       names = "--warm-up",
       paramLabel = "S",
-      description = "unmeasured time before it; the rate rises in its first half (default 30)")
+      description = "warm-up before the measurement; the rate rises in its first half (default 30)")
   int warmUpSeconds = 30;
 
-  @Option(names = "--every", paramLabel = "S", description = "time between lines (default 10)")
+  @Option(
+      names = "--every",
+      paramLabel = "S",
+      description = "time between report lines (default 10)")
   int everySeconds = 10;
 
   @Option(
       names = "--partitions",
       paramLabel = "N",
-      description = "of each queue (default: auto 100, ack 200, rotating 1000000, pipeline 1000)")
+      description =
+          "partitions of each queue (default: auto 100, ack 200, rotating 1000000, pipeline 1000)")
   private Integer partitions;
 
   @Option(
       names = "--payload",
       paramLabel = "KIND",
-      description = "256 bytes: constant, which compresses well (default), or the loader's text")
+      description =
+          "content of the 256-byte payloads: constant (default), which compresses well, or text, as in the loader")
   Messages.Payload payload = Messages.Payload.CONSTANT;
 
   @Option(
@@ -64,12 +69,13 @@ final class Options {
   @Option(
       names = "--free-disk-gb",
       paramLabel = "N",
-      description = "stop when less of the disk is free (default 10)")
+      description = "stop when the free disk space falls below this (default 10)")
   int freeDiskGb = 10;
 
   @Option(
       names = "--full-gc",
-      description = "collect garbage for each line: an exact live heap, but a pause")
+      description =
+          "run a full GC for each report line, which measures the live heap exactly but pauses the run")
   boolean fullGc;
 
   int ratePerSec() {

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
  */
 @Command(
     name = "chaos.jar",
-    description = "Conducts and judges runs with faults.",
+    description = "Controls and verifies fault-injection runs.",
     mixinStandardHelpOptions = true)
 public final class ChaosMain extends Program {
   private static final List<Class<?>> SUBCOMMANDS =

@@ -29,10 +29,10 @@ public final class WitnessCommand extends Subcommand implements Callable<Integer
   @Option(names = "--out", required = true, description = "Folder of the clients' files.")
   private Path out;
 
-  @Option(names = "--until-pid", required = true, description = "The process of the load.")
+  @Option(names = "--until-pid", required = true, description = "The load's process id.")
   private long loadPid;
 
-  @Option(names = "--recovery-ms", required = true, description = "The wait for each verdict.")
+  @Option(names = "--recovery-ms", required = true, description = "The timeout for each verdict.")
   private long recoveryMs;
 
   @Override

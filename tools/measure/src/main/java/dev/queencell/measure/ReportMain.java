@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
  * and writes an HTML report about them. Exits with 2 for an invalid command line, and with 1 when
  * there is nothing to report or a file can't be written; failed runs are reported like any others.
  */
-@Command(name = "report.sh", description = "Writes one HTML page about measured points.")
+@Command(name = "report.sh", description = "Writes an HTML report of load tests (points).")
 public final class ReportMain extends Subcommand implements Callable<Integer> {
   private static final String HTML = ".html";
 
@@ -40,7 +40,7 @@ public final class ReportMain extends Subcommand implements Callable<Integer> {
   @Option(names = "--title", paramLabel = "TEXT", description = "By default the folders' names.")
   private String title;
 
-  @Option(names = "--markdown", description = "Also FILE.md, for a pull request.")
+  @Option(names = "--markdown", description = "Also writes FILE.md, for a pull request.")
   private boolean markdown;
 
   public static void main(String[] args) {

@@ -30,7 +30,10 @@ public final class QuietCommand extends Subcommand implements Callable<Integer> 
   @Option(names = "--forced", description = "The point is measured even on a busy machine.")
   private boolean forced;
 
-  @Option(names = "--look-ms", defaultValue = "2000", description = "Default: 2000 ms.")
+  @Option(
+      names = "--look-ms",
+      defaultValue = "2000",
+      description = "Length of the check; default 2000 ms.")
   private long lookMs;
 
   @Override

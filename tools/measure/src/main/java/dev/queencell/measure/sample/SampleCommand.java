@@ -14,7 +14,9 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code measure.jar sample}: records a queue installation's resource use during a benchmark run,
  * until SIGTERM or SIGINT, or until the process that started it is gone.
  */
-@Command(name = "sample", description = "Records what a cell uses, once a second, until SIGTERM.")
+@Command(
+    name = "sample",
+    description = "Records a cell's resource usage once per second, until SIGTERM.")
 public final class SampleCommand extends Subcommand implements Callable<Integer> {
   @Option(names = "--home", required = true, description = "The cell's home.")
   private Path home;
@@ -39,10 +41,13 @@ public final class SampleCommand extends Subcommand implements Callable<Integer>
 
   @Option(
       names = "--neighbours-file",
-      description = "What `measure.jar quiet` reported; taken over into the record.")
+      description = "The report of `measure.jar quiet`, which is copied into the record.")
   private Path neighboursFile;
 
-  @Option(names = "--interval-ms", defaultValue = "1000", description = "Default: 1000 ms.")
+  @Option(
+      names = "--interval-ms",
+      defaultValue = "1000",
+      description = "Time between samples; default 1000 ms.")
   private long intervalMs;
 
   @Override

@@ -36,7 +36,9 @@ import picocli.CommandLine.Parameters;
  * target (proxy or broker). A quick test has only the ladders, and begins no step whose load alone
  * would outlast its deadline.
  */
-@Command(name = "capacity", description = "Plans a ladder over tenants, and reports how many fit.")
+@Command(
+    name = "capacity",
+    description = "Plans load tests with more and more tenants, and reports how many fit.")
 public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
   private static final String SETTING_FILE = "capacity-setting.json";
   private static final String ALONE = "cost-alone";
@@ -61,7 +63,9 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     this.clock = clock;
   }
 
-  @Command(name = "begin", description = "Writes the plan; refuses another one with --resume.")
+  @Command(
+      name = "begin",
+      description = "Writes the plan; with --resume, fails if the plan has changed.")
   void begin(
       @Option(names = "--out", required = true) Path out,
       @Option(names = "--plan", required = true) String tenantPlan,
@@ -122,11 +126,12 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
       @Option(names = "--out", required = true) Path out,
       @Option(names = "--plans", required = true) Path plans,
       @Option(names = "--disk-of", description = "A folder on the database's disk.") Path disk,
-      @Option(names = "--disk", description = "The disk's GiB, instead.") Double diskGib,
+      @Option(names = "--disk", description = "The disk's size in GiB, instead of --disk-of.")
+          Double diskGib,
       @Option(names = "--cell-mem", defaultValue = "0") double cellMemoryGib,
       @Option(names = "--connections-max") Long given,
       @Option(names = "--deadline") Long deadlineEpochSeconds,
-      @Option(names = "--proxy-admin-url", description = "Tells --connections-max.")
+      @Option(names = "--proxy-admin-url", description = "Reads --connections-max from this proxy.")
           String proxyAdminUrl)
       throws IOException, InterruptedException {
     var connectionsMax = proxyAdminUrl == null ? given : connectionsMax(proxyAdminUrl);

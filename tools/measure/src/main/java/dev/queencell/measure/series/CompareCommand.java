@@ -72,13 +72,17 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
       int warmupSeconds,
       boolean paired) {}
 
-  @Command(name = "begin", description = "Writes the plan; refuses another one with --resume.")
+  @Command(
+      name = "begin",
+      description = "Writes the plan; with --resume, fails if the plan has changed.")
   void begin(
       @Option(names = "--out", required = true) Path out,
       @Option(names = "--a-name", required = true) String nameA,
       @Option(names = "--b-name", required = true) String nameB,
-      @Option(names = "--a", description = "A word of A's loader options.") List<String> a,
-      @Option(names = "--b", description = "A word of B's loader options.") List<String> b,
+      @Option(names = "--a", description = "One argument of side A's loader options.")
+          List<String> a,
+      @Option(names = "--b", description = "One argument of side B's loader options.")
+          List<String> b,
       @Option(names = "--rates", split = ",", required = true) List<Double> rates,
       @Option(names = "--rounds", required = true) int rounds,
       @Option(names = "--seconds", required = true) int seconds,

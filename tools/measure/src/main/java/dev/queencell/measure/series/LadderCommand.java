@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "ladder",
-    description = "Plans a ladder of rates, chooses the next step, and finds the ceiling.")
+    description = "Plans load tests at rising rates, and finds the maximum sustained rate.")
 public final class LadderCommand extends SeriesCommand<LadderPlan> {
   private static final double FROM_DEFAULT = 500;
   private static final double TO_DEFAULT = 16_000;
@@ -51,7 +51,9 @@ public final class LadderCommand extends SeriesCommand<LadderPlan> {
     super(SeriesFolder.Kind.LADDER, LadderPlan.class);
   }
 
-  @Command(name = "begin", description = "Writes the plan; refuses another one with --resume.")
+  @Command(
+      name = "begin",
+      description = "Writes the plan; with --resume, fails if the plan has changed.")
   void begin(
       @Option(names = "--out", required = true) Path out,
       @Option(names = "--target", required = true) String target,

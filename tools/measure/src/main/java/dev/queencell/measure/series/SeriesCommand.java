@@ -50,7 +50,9 @@ public abstract class SeriesCommand<P extends Record> extends Subcommand impleme
    * The loop of a series. Prints what comes next and a run id for it, waits for the script's line
    * that the point is measured, and prints how the point went. An empty line ends the series.
    */
-  @Command(name = "conduct", description = "Asks for point after point; see tools/lib/points.sh.")
+  @Command(
+      name = "conduct",
+      description = "Tells the script which load test to run next; see tools/lib/points.sh.")
   public void conduct(@Option(names = "--out", required = true) Path out) throws IOException {
     var replies = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     var folder = folder(out);

@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
  * {@code measure.jar summary}: summarises one benchmark run in {@code RUN-ID.summary.json}, and
  * prints it as a table. Exits with 4 when one of the {@link Thresholds} is crossed.
  */
-@Command(name = "summary", description = "Joins the files of a measured point into its summary.")
+@Command(name = "summary", description = "Merges the files of one load test into its summary.")
 public final class SummaryCommand extends Subcommand implements Callable<Integer> {
   private static final int THRESHOLD_CROSSED = 4;
 

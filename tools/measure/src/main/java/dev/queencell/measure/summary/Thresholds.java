@@ -14,16 +14,18 @@ import picocli.CommandLine.Option;
 public final class Thresholds {
   private static final double MIB = 1024 * 1024;
 
-  @Option(names = "--rate-held", description = "The rate must be held.")
+  @Option(names = "--rate-held", description = "The rate must be sustained.")
   private boolean rateHeld;
 
-  @Option(names = "--p99-limit-ms", description = "The highest p99 latency.")
+  @Option(names = "--p99-limit-ms", description = "The maximum p99 latency.")
   private Double p99Ms;
 
-  @Option(names = "--growth-limit-mib", description = "The database's largest growth an hour.")
+  @Option(names = "--growth-limit-mib", description = "The database's maximum growth per hour.")
   private Double databaseMib;
 
-  @Option(names = "--memory-growth-limit-mib", description = "The same of the broker's memory.")
+  @Option(
+      names = "--memory-growth-limit-mib",
+      description = "The maximum growth of the broker's memory per hour.")
   private Double memoryMib;
 
   /** One entry of the summary's {@code thresholds}. */
