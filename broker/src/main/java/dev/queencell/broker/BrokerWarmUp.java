@@ -34,9 +34,9 @@ import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.storage.crypto.PayloadCipher;
 import dev.queencell.broker.storage.journal.CommitWatch;
 import dev.queencell.broker.writer.EngineConfig;
+import dev.queencell.broker.writer.Ownership;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.TermRunner;
-import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.calls.SqsCalls;
 import dev.queencell.broker.writer.calls.TransactionCalls;
@@ -98,9 +98,9 @@ record BrokerWarmUp(BrokerConfig config, Gates gates, SampleTraffic.Plan plan)
             config.engine().targetBackoff(),
             new Shares(Shares.RESPONSE_BYTES),
             Host.system());
-    var terms = new Terms(scratch.clock());
-    try (var _ = TermRunner.serveScratch(terms, scratch);
-        var engine = OwnerEngine.serving(terms, scratch)) {
+    var ownership = new Ownership(scratch.clock());
+    try (var _ = TermRunner.serveScratch(ownership, scratch);
+        var engine = OwnerEngine.serving(ownership, scratch)) {
       return serve(engine, goesOn);
     }
   }

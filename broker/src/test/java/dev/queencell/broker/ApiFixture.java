@@ -9,7 +9,7 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.storage.Database;
 import dev.queencell.broker.storage.ReadSessions;
 import dev.queencell.broker.storage.crypto.PayloadCipher;
-import dev.queencell.broker.writer.Terms;
+import dev.queencell.broker.writer.Ownership;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpServer;
@@ -123,7 +123,7 @@ public final class ApiFixture extends ApiClient {
     return engine instanceof OwnerEngine cell
         ? cell.calls()
         : new WriterCalls(
-            new Terms(Host.system().clock()),
+            new Ownership(Host.system().clock()),
             new ReadSessions(
                 new Database(new DatabaseAddress("jdbc:postgresql://127.0.0.1:0/none", "", "")),
                 engine.shares()));

@@ -35,7 +35,7 @@ class BrokerArchitectureTest {
   private static final int WRITER_PUBLIC_TYPES_MAX = 20;
 
   private static final String WRITER_ENTRANCES =
-      "\\w+Calls|\\w+Config|Term|Terms|TermRunner|TransactionParticipant|ParticipantContext";
+      "\\w+Calls|\\w+Config|Term|Ownership|TermRunner|TransactionParticipant|ParticipantContext";
 
   /**
    * Each package with the names of those that it may use; all may use "share" and "host", and the

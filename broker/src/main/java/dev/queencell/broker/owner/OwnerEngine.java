@@ -5,7 +5,7 @@ import dev.queencell.broker.storage.Database;
 import dev.queencell.broker.storage.Disk;
 import dev.queencell.broker.storage.ReadSessions;
 import dev.queencell.broker.writer.EngineConfig;
-import dev.queencell.broker.writer.Terms;
+import dev.queencell.broker.writer.Ownership;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.EngineCalls;
 import dev.queencell.platform.Interrupts;
@@ -31,31 +31,31 @@ public final class OwnerEngine extends EngineCalls {
   private final Database database;
   private final OwnerLoop loop;
   private final Thread loopThread;
-  private final Terms terms;
+  private final Ownership ownership;
   private final ReadSessions reads;
 
   /** Health checks that overlap share one probe, since a probe takes a database connection. */
   private final AtomicReference<CompletableFuture<Boolean>> runningProbe = new AtomicReference<>();
 
-  private OwnerEngine(EngineConfig config, Terms terms, ReadSessions reads) {
-    super(new WriterCalls(terms, reads));
+  private OwnerEngine(EngineConfig config, Ownership ownership, ReadSessions reads) {
+    super(new WriterCalls(ownership, reads));
     database = config.database();
-    this.terms = terms;
+    this.ownership = ownership;
     this.reads = reads;
-    loop = new OwnerLoop(terms, config);
+    loop = new OwnerLoop(ownership, config);
     loopThread = Thread.ofPlatform().name("owner").unstarted(loop);
   }
 
   /** Starts to contend for the database; returns at once, see {@link #role()}. */
   public static OwnerEngine open(EngineConfig config) {
-    var engine = serving(new Terms(config.clock()), config);
+    var engine = serving(new Ownership(config.clock()), config);
     engine.loopThread.start();
     return engine;
   }
 
   /** An engine that never contends: it serves the terms that the caller runs. */
-  public static OwnerEngine serving(Terms terms, EngineConfig config) {
-    return new OwnerEngine(config, terms, new ReadSessions(config.database(), config.shares()));
+  public static OwnerEngine serving(Ownership ownership, EngineConfig config) {
+    return new OwnerEngine(config, ownership, new ReadSessions(config.database(), config.shares()));
   }
 
   /** Throws {@link IllegalStateException} once the database was found to be a later release's. */
@@ -118,7 +118,7 @@ public final class OwnerEngine extends EngineCalls {
 
   @Override
   public void close() {
-    terms.close();
+    ownership.close();
     loop.close();
     reads.close();
     // The thread of a scratch engine has never started.

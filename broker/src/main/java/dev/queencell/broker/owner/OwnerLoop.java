@@ -7,9 +7,9 @@ import dev.queencell.broker.storage.FencedSession;
 import dev.queencell.broker.storage.OwnerRow;
 import dev.queencell.broker.storage.journal.PostgresStorage;
 import dev.queencell.broker.writer.EngineConfig;
+import dev.queencell.broker.writer.Ownership;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.TermRunner;
-import dev.queencell.broker.writer.Terms;
 import dev.queencell.platform.sql.Commits;
 import dev.queencell.platform.sql.NewerSchemaException;
 import java.sql.Connection;
@@ -50,7 +50,7 @@ final class OwnerLoop implements Runnable {
 
   private static final long RETRY_MS = 250;
 
-  private final Terms terms;
+  private final Ownership ownership;
   private final TermRunner runner;
   private final Database database;
   private final EngineConfig config;
@@ -64,9 +64,9 @@ final class OwnerLoop implements Runnable {
   private final AtomicReference<CompletableFuture<Boolean>> roundTrip =
       new AtomicReference<>(new CompletableFuture<>());
 
-  OwnerLoop(Terms terms, EngineConfig config) {
-    this.terms = terms;
-    this.runner = new TermRunner(terms, config);
+  OwnerLoop(Ownership ownership, EngineConfig config) {
+    this.ownership = ownership;
+    this.runner = new TermRunner(ownership, config);
     this.database = config.database();
     this.config = config;
   }
@@ -81,7 +81,7 @@ final class OwnerLoop implements Runnable {
           newerSchema.complete(e);
           return;
         } catch (SQLException | RuntimeException e) {
-          terms.become(Role.LOADING, null, null);
+          ownership.become(Role.LOADING, null, null);
           roundTripEnded(false);
           LOG.warn("can't take ownership of the database now: {}", e.getMessage());
           LOG.debug("cause", e);
@@ -149,7 +149,7 @@ final class OwnerLoop implements Runnable {
             config.ownUrl().equals(owner) && predecessorPolls++ < PREDECESSOR_POLLS_MAX;
         // The sessions of a killed broker with this URL end soon, so requests wait instead of being
         // forwarded.
-        terms.become(
+        ownership.become(
             predecessor || config.isRehearsal() ? Role.LOADING : Role.STANDBY, null, owner);
         isClosing(predecessor ? PREDECESSOR_POLL_MS : STANDBY_POLL_MS);
       }
@@ -170,7 +170,7 @@ final class OwnerLoop implements Runnable {
   }
 
   private void own(Connection control, long epoch) throws SQLException, InterruptedException {
-    terms.become(Role.LOADING, null, config.ownUrl());
+    ownership.become(Role.LOADING, null, config.ownUrl());
     var over = new CountDownLatch(1);
     var lost = new CompletableFuture<Void>();
     // A thread of its own: busy request threads must not delay the renewal of the ownership.

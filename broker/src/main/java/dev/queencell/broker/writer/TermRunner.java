@@ -27,7 +27,7 @@ public final class TermRunner {
   /** Requests fail as in doubt after this time, before clients time out. */
   private static final long DOUBT_MAX_NANOS = 26_000_000_000L;
 
-  private final Terms terms;
+  private final Ownership ownership;
   private final EngineConfig config;
   private final List<Doubt> doubts = new ArrayList<>();
   private final RepeatedCommands repeated = new RepeatedCommands();
@@ -35,8 +35,8 @@ public final class TermRunner {
   /** Null between terms, so that a term's memory is free before the next one is loaded. */
   private WriterThread current;
 
-  public TermRunner(Terms terms, EngineConfig config) {
-    this.terms = terms;
+  public TermRunner(Ownership ownership, EngineConfig config) {
+    this.ownership = ownership;
     this.config = config;
   }
 
@@ -46,10 +46,10 @@ public final class TermRunner {
       var ids = snapshot.ids();
       var time = snapshot.time();
       var term =
-          new Term(epoch, terms.counters, ids, time, config, storage, storage.journal(epoch));
+          new Term(epoch, ownership.counters, ids, time, config, storage, storage.journal(epoch));
       try {
         term.parts.load(snapshot);
-        term.tenants.inheritLimits(terms.tenants());
+        term.tenants.inheritLimits(ownership.tenants());
         settleDoubts(snapshot);
       } catch (SQLException | RuntimeException e) {
         term.parts.journal.close();
@@ -96,15 +96,15 @@ public final class TermRunner {
   void serve(Consumer<WriterThread> start) {
     repeated.handOver(current.term);
     start.accept(current);
-    terms.counters.takeovers.increment();
-    terms.become(Role.OWNER, current.term, config.ownUrl());
+    ownership.counters.takeovers.increment();
+    ownership.become(Role.OWNER, current.term, config.ownUrl());
   }
 
   /** Ends the term after the writer's current commit; other requests wait for the next term. */
   public void end() throws InterruptedException {
     var ending = current;
     current = null;
-    terms.become(Role.LOADING, /* term= */ null, /* ownerUrl= */ null);
+    ownership.become(Role.LOADING, /* term= */ null, /* ownerUrl= */ null);
     ending.end().ifPresent(doubts::add);
   }
 
@@ -138,15 +138,16 @@ public final class TermRunner {
    * Serves an empty term on temporary tables, for a warm-up. Closing the result stops its writer,
    * and throws what the writer has failed with.
    */
-  public static AutoCloseable serveScratch(Terms terms, EngineConfig config) throws SQLException {
-    var term = Term.scratch(terms.counters, config);
+  public static AutoCloseable serveScratch(Ownership ownership, EngineConfig config)
+      throws SQLException {
+    var term = Term.scratch(ownership.counters, config);
     var writing =
         new FutureTask<Void>(() -> {
           term.writer.run();
           return null;
         });
     Thread.ofPlatform().daemon().name("warm-up-writer").start(writing);
-    terms.become(Role.OWNER, term, config.ownUrl());
+    ownership.become(Role.OWNER, term, config.ownUrl());
     return () -> {
       try (var _ = term.parts.journal;
           AutoCloseable _ = term.parts.reader::close;

@@ -51,13 +51,13 @@ public final class WriterCalls {
 
   public final Clock clock;
   public final Metering metering;
-  public final Terms terms;
+  public final Ownership ownership;
   private final ReadSessions reads;
 
-  public WriterCalls(Terms terms, ReadSessions reads) {
-    this.clock = terms.clock;
+  public WriterCalls(Ownership ownership, ReadSessions reads) {
+    this.clock = ownership.clock;
     this.metering = new WriterMetering(this, reads);
-    this.terms = terms;
+    this.ownership = ownership;
     this.reads = reads;
   }
 
@@ -112,17 +112,17 @@ public final class WriterCalls {
   }
 
   public Timeline timeline() {
-    return terms.timeline();
+    return ownership.timeline();
   }
 
   public EngineStats stats() {
-    var now = terms.now();
+    var now = ownership.termNow();
     if (now == null) {
-      return terms.counters.snapshot(
+      return ownership.counters.snapshot(
           /* queues= */ 0, /* partitions= */ 0, /* tailCacheBytes= */ 0, /* inboxBytes= */ 0);
     }
     var writer = now.parts;
-    return terms.counters.snapshot(
+    return ownership.counters.snapshot(
         now.queues.all().size() + now.ofUnloaded(TenantSummary::queues),
         now.storedPartitionCount(),
         writer.cache.bytesAtCommit.get(),
@@ -150,31 +150,31 @@ public final class WriterCalls {
 
   /** The requests that wait for a term, parked pops aside. */
   public BudgetUse waitingRequests() {
-    return terms.waitingRequests();
+    return ownership.waitingRequests();
   }
 
   /** The commands that exceeded the memory budget, wholly or partly, since the process started. */
   public long memoryRefusals() {
-    return terms.counters.memoryRefusals.sum();
+    return ownership.counters.memoryRefusals.sum();
   }
 
   /** The commands whose tenant could not be loaded for lack of memory, since the start. */
   public long loadRefusals() {
-    return terms.counters.loadRefusals.sum();
+    return ownership.counters.loadRefusals.sum();
   }
 
   public BudgetUse parkedPops() {
-    return new BudgetUse(terms.counters.parked.sum(), Limits.PARKED_CONSUMERS_MAX);
+    return new BudgetUse(ownership.counters.parked.sum(), Limits.PARKED_CONSUMERS_MAX);
   }
 
   /** Refuses a tenant that moves or has moved; else applies its plan's limits, unless null. */
   public void admit(UUID tenant, TenantLimits limits) {
-    var refusal = terms.tenants().moveRefusal(tenant);
+    var refusal = ownership.tenants().moveRefusal(tenant);
     if (refusal != null) {
       throw refusal;
     }
     if (limits != null) {
-      terms.nameLimits(tenant, limits);
+      ownership.nameLimits(tenant, limits);
     }
   }
 
@@ -187,7 +187,7 @@ public final class WriterCalls {
 
   /** A tenant's groups, and bytes of dead letters and traces; none between terms. Does not wait. */
   public TenantTotals sumsOf(UUID tenant) {
-    var term = terms.now();
+    var term = ownership.termNow();
     return term == null ? TenantTotals.NONE : term.tenants.sums(tenant);
   }
 
@@ -197,13 +197,13 @@ public final class WriterCalls {
 
   /** The term that serves now; null between terms and on a standby. Does not wait. */
   public Term termNow() {
-    return terms.now();
+    return ownership.termNow();
   }
 
   /** The term that serves now, or else waits for the next one. */
   public Term term() {
-    var now = terms.now();
-    return now == null ? joined(terms.serving(null, deadlineNanos(clock))) : now;
+    var now = ownership.termNow();
+    return now == null ? joined(ownership.servingTerm(null, deadlineNanos(clock))) : now;
   }
 
   /**
@@ -217,10 +217,10 @@ public final class WriterCalls {
   private <T> CompletableFuture<T> start(
       UUID tenant, Function<Term, CompletableFuture<T>> body, long deadlineNanos) {
     Function<Term, CompletableFuture<T>> limited = term -> limit(body.apply(term), deadlineNanos);
-    var now = terms.now();
+    var now = ownership.termNow();
     var response =
         now == null
-            ? terms.serving(tenant, deadlineNanos).thenCompose(limited)
+            ? ownership.servingTerm(tenant, deadlineNanos).thenCompose(limited)
             : limited.apply(now);
     return response.exceptionallyCompose(failure ->
         cause(failure) instanceof EngineUnavailableException e && e.isForNextTerm()

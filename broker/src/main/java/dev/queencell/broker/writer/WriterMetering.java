@@ -26,7 +26,7 @@ final class WriterMetering implements Metering {
 
   @Override
   public Commands commands(CommandKind kind) {
-    return calls.terms.counters.commands.read(kind);
+    return calls.ownership.counters.commands.read(kind);
   }
 
   @Override
@@ -50,13 +50,15 @@ final class WriterMetering implements Metering {
   /** The numbers of partitions that the broker chose for pops, or only would have (shadow). */
   @Override
   public Autopilot autopilot(boolean applied) {
-    return (applied ? calls.terms.counters.autopilotOn : calls.terms.counters.autopilotShadow)
+    return (applied
+            ? calls.ownership.counters.autopilotOn
+            : calls.ownership.counters.autopilotShadow)
         .read();
   }
 
   @Override
   public Map<String, TenantCounts> tenants() {
-    return calls.terms.counters.tenants.read();
+    return calls.ownership.counters.tenants.read();
   }
 
   /** The queues' counts of the last stored minute; its age is -1 when there is none. */

@@ -19,12 +19,12 @@ class InheritedLimitsTest {
   private static final TenantLimits STORED = TenantLimits.UNKNOWN.withPlan("pro");
 
   private static TenantLimits after(Role role, TenantLimits stored) {
-    var terms = new Terms(new VirtualClock(0, 0));
-    terms.nameLimits(TENANT, SEEN);
-    terms.become(role, null, null);
+    var ownership = new Ownership(new VirtualClock(0, 0));
+    ownership.nameLimits(TENANT, SEEN);
+    ownership.become(role, null, null);
     var next = new Tenants();
     next.replaceLimits(TENANT, stored);
-    next.inheritLimits(terms.tenants());
+    next.inheritLimits(ownership.tenants());
     return next.limits(TENANT);
   }
 

@@ -15,9 +15,9 @@ final class SteppedOwner {
   private WriterThread thread;
 
   SteppedOwner(EngineConfig config) {
-    var terms = new Terms(config.clock());
-    this.runner = new TermRunner(terms, config);
-    this.engine = OwnerEngine.serving(terms, config);
+    var ownership = new Ownership(config.clock());
+    this.runner = new TermRunner(ownership, config);
+    this.engine = OwnerEngine.serving(ownership, config);
   }
 
   /** Loads a term, settles the commits in doubt, and lets the waiting requests in. */

@@ -29,7 +29,7 @@ import dev.queencell.broker.engine.rule.OptionsJson;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.storage.Timeline;
-import dev.queencell.broker.writer.Terms;
+import dev.queencell.broker.writer.Ownership;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterParts;
 import dev.queencell.broker.writer.WriterTask;
@@ -66,14 +66,14 @@ public abstract class EngineCalls implements Engine {
   private static final long STORAGE_CHECK_NANOS_MAX = 1_000_000_000;
 
   private final WriterCalls calls;
-  private final Terms terms;
+  private final Ownership ownership;
   private final PopCalls pops;
 
   private record PartitionLease(String partitionId, String leaseId) {}
 
   protected EngineCalls(WriterCalls calls) {
     this.calls = calls;
-    this.terms = calls.terms;
+    this.ownership = calls.ownership;
     this.pops = new PopCalls(calls);
   }
 
@@ -84,12 +84,12 @@ public abstract class EngineCalls implements Engine {
 
   @Override
   public Role role() {
-    return terms.role();
+    return ownership.role();
   }
 
   @Override
   public String ownerUrl() {
-    return terms.ownerUrl();
+    return ownership.ownerUrl();
   }
 
   @Override
@@ -110,7 +110,7 @@ public abstract class EngineCalls implements Engine {
   /** Lets the writer gather the next calls into one commit, until the result is run. */
   @Override
   public Runnable burst() {
-    var term = terms.now();
+    var term = ownership.termNow();
     if (term == null) {
       return () -> {};
     }
@@ -122,15 +122,15 @@ public abstract class EngineCalls implements Engine {
   @Override
   public CompletableFuture<List<PushOutcome>> startPush(
       UUID tenant, List<PushItem> items, QueueCaps caps) {
-    var term = terms.required();
-    terms.counters.pushRequests.increment();
-    var response = term.start(new PushCommand(tenant, items, caps, terms.repeatedPushes));
+    var term = ownership.requiredTerm();
+    ownership.counters.pushRequests.increment();
+    var response = term.start(new PushCommand(tenant, items, caps, ownership.repeatedPushes));
     // Null signals the timeout. Its callback outlives the response, so it must hold no payloads.
     var clock = term.clock;
     WriterCalls.whenLate(
         clock, response, WriterCalls.deadlineNanos(clock), () -> response.complete(null));
     return response.thenApply(outcomes -> {
-      terms.counters.pushMessages.add(items.size());
+      ownership.counters.pushMessages.add(items.size());
       return outcomes == null ? PushOutcome.allFailed(items, PushOutcome.IN_DOUBT) : outcomes;
     });
   }
@@ -140,7 +140,9 @@ public abstract class EngineCalls implements Engine {
   public CompletableFuture<Void> startCapCheck(
       UUID tenant, List<Destination> destinations, QueueCaps caps) {
     var check = new WriterTask<Void>(tenant, WriterTask.underCaps(caps, destinations, _ -> null));
-    return terms.required().start(check.using(names -> CapCheck.name(caps, destinations, names)));
+    return ownership
+        .requiredTerm()
+        .start(check.using(names -> CapCheck.name(caps, destinations, names)));
   }
 
   /** Throws 403 for a tenant whose storage is full, if the request does not reach the writer. */
@@ -150,11 +152,11 @@ public abstract class EngineCalls implements Engine {
       return;
     }
     try {
-      var term = terms.required();
+      var term = ownership.requiredTerm();
       var quota = term.parts.appends.quota();
       if (!quota.isKnownToPass(tenant, caps, term.nowMicros())) {
         // The caller needs no commit, so only a tenant that was full waits for the measurement.
-        boolean wasFull = terms.tenants().wasFull(tenant);
+        boolean wasFull = ownership.tenants().wasFull(tenant);
         var measured = term.tell(tenant, _ -> quota.requireRoom(tenant, caps));
         if (wasFull) {
           EngineResults.await(
@@ -164,7 +166,7 @@ public abstract class EngineCalls implements Engine {
         }
       }
     } catch (EngineUnavailableException e) {
-      if (terms.tenants().wasFull(tenant)) { // No measurement came, so the last verdict holds.
+      if (ownership.tenants().wasFull(tenant)) { // No measurement came, so the last verdict holds.
         throw StorageQuota.briefRefusal();
       }
     }
@@ -172,25 +174,25 @@ public abstract class EngineCalls implements Engine {
 
   @Override
   public KnownQueues knownQueues(UUID tenant) {
-    return terms.knownQueues(tenant);
+    return ownership.knownQueues(tenant);
   }
 
   /** For a retried push: the ids of the messages that earlier attempts have stored, by tag. */
   @Override
   public Map<Long, UUID> findStored(UUID tenant, List<PushItem> items) {
-    return terms.repeatedPushes.findStored(calls, tenant, items);
+    return ownership.repeatedPushes.findStored(calls, tenant, items);
   }
 
   /** Between terms, the pop waits for the next one. */
   @Override
   public PopTicket pop(PopRequest request) {
-    terms.counters.popRequests.increment();
-    if (terms.role() == Role.STANDBY) {
-      throw terms.refusal();
+    ownership.counters.popRequests.increment();
+    if (ownership.role() == Role.STANDBY) {
+      throw ownership.refusal();
     }
     // If too many pops wait (are parked), a long poll returns at once; its client polls again.
     boolean waits =
-        request.waitMs() > 0 && terms.counters.parked.sum() < Limits.PARKED_CONSUMERS_MAX;
+        request.waitMs() > 0 && ownership.counters.parked.sum() < Limits.PARKED_CONSUMERS_MAX;
     var command = new PopCommand(request, waits, pops);
     pops.enter(command);
     return command;
@@ -214,8 +216,8 @@ public abstract class EngineCalls implements Engine {
   @Override
   public CompletableFuture<List<AckOutcome>> startAck(
       UUID tenant, Grants grants, String group, List<AckItem> items) {
-    terms.counters.ackRequests.increment();
-    terms.counters.ackMessages.add(items.size());
+    ownership.counters.ackRequests.increment();
+    ownership.counters.ackMessages.add(items.size());
     var outcomes = new AckOutcome[items.size()];
     // Each part fills in its outcomes, and then completes with null, or else with its refusal.
     var parts = new ArrayList<CompletableFuture<EngineUnavailableException>>();
@@ -259,7 +261,7 @@ public abstract class EngineCalls implements Engine {
     }
     for (var outcome : outcomes) {
       if (!outcome.success()) {
-        terms.counters.ackFailed.increment();
+        ownership.counters.ackFailed.increment();
       }
     }
     return Arrays.asList(outcomes);
@@ -401,8 +403,8 @@ public abstract class EngineCalls implements Engine {
     @Override
     public CompletableFuture<?> nextTerm(PopCommand pop) {
       return pop.isLongPoll
-          ? calls.terms.servingParked(pop.tenant)
-          : calls.terms.serving(pop.tenant, pop.cameNanos + WriterCalls.RESPONSE_NANOS_MAX);
+          ? calls.ownership.servingTermForParked(pop.tenant)
+          : calls.ownership.servingTerm(pop.tenant, pop.cameNanos + WriterCalls.RESPONSE_NANOS_MAX);
     }
 
     @Override

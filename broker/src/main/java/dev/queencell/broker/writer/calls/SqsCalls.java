@@ -174,7 +174,7 @@ public record SqsCalls(WriterCalls calls) {
       }
     }
     return CompletableFuture.supplyAsync(
-            () -> calls.terms.repeatedPushes.findStored(calls, queue.tenant(), items),
+            () -> calls.ownership.repeatedPushes.findStored(calls, queue.tenant(), items),
             Thread::startVirtualThread) // The search blocks.
         .thenCompose(stored -> send(queue, sends, groupsMax, caps, stored));
   }
@@ -190,7 +190,7 @@ public record SqsCalls(WriterCalls calls) {
               term.counters.pushMessages.add(sends.size());
               return term.start(
                   new SqsSendCommand(
-                      queue, sends, groupsMax, caps, calls.terms.repeatedPushes, stored));
+                      queue, sends, groupsMax, caps, calls.ownership.repeatedPushes, stored));
             });
     var holds = calls.shares().pushHolds;
     if (!holds.slows(queue.tenant(), queue.name())) {

@@ -49,8 +49,9 @@ public record TransactionCalls(WriterCalls calls) {
       Request request, List<TransactionParticipant> participants) {
     return calls
         .start(
-            request.tenant(), term -> post(request, participants, term, calls.terms.repeatedPushes))
-        .thenApply(outcome -> counted(request, outcome, calls.terms.counters));
+            request.tenant(),
+            term -> post(request, participants, term, calls.ownership.repeatedPushes))
+        .thenApply(outcome -> counted(request, outcome, calls.ownership.counters));
   }
 
   /** Runs a dead letter's replay in the given term, and waits for it. */
@@ -64,9 +65,9 @@ public record TransactionCalls(WriterCalls calls) {
    * response. Returns the outcome of the earlier attempt, or null if none has committed.
    */
   public Outcome earlierOutcome(Request request) {
-    return new TransactionCommand(request, List.of(), calls.terms.repeatedPushes)
+    return new TransactionCommand(request, List.of(), calls.ownership.repeatedPushes)
         .earlierOutcome(
-            pushes -> calls.terms.repeatedPushes.findStored(calls, request.tenant(), pushes));
+            pushes -> calls.ownership.repeatedPushes.findStored(calls, request.tenant(), pushes));
   }
 
   /** Queues the command; {@code repeats} is null for a request that the proxy never retries. */

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  * before they had any effect. They enter the next term oldest first. Tenants share the places for
  * waiting as a {@link Budget}, so that none takes all. Thread-safe.
  */
-public final class Terms {
+public final class Ownership {
   private static final String LOADING = "the broker is loading";
 
   /** Consumers of the published client libraries go on only after a refusal that says timeout. */
@@ -73,7 +73,7 @@ public final class Terms {
   /** A request that waits for the next term. A parked pop has its own timeout and bound. */
   private record Request(UUID tenant, boolean parked, CompletableFuture<Term> next) {}
 
-  public Terms(Clock clock) {
+  public Ownership(Clock clock) {
     this.clock = clock;
   }
 
@@ -152,12 +152,12 @@ public final class Terms {
   }
 
   /** The term that serves now; null between terms. */
-  public Term now() {
+  public Term termNow() {
     return state.term();
   }
 
   /** The term that serves now; throws the refusal between terms. */
-  public Term required() {
+  public Term requiredTerm() {
     var now = state;
     if (now.term() == null) {
       throw refusal(now);
@@ -166,7 +166,7 @@ public final class Terms {
   }
 
   /** The term that serves now, or the next one; fails if none has begun by the deadline. */
-  public CompletableFuture<Term> serving(UUID tenant, long deadlineNanos) {
+  public CompletableFuture<Term> servingTerm(UUID tenant, long deadlineNanos) {
     var next = enter(new Request(tenant, /* parked= */ false, new CompletableFuture<>()));
     WriterCalls.whenLate(
         clock, next, deadlineNanos, () -> next.completeExceptionally(refusal(WAITED)));
@@ -174,7 +174,7 @@ public final class Terms {
   }
 
   /** The same for a parked pop, which ends its wait itself by completing the result. */
-  public CompletableFuture<Term> servingParked(UUID tenant) {
+  public CompletableFuture<Term> servingTermForParked(UUID tenant) {
     return enter(new Request(tenant, /* parked= */ true, new CompletableFuture<>()));
   }
 
