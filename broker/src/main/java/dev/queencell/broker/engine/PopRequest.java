@@ -92,9 +92,9 @@ public record PopRequest(
    * @param maySubscribe whether it may subscribe the group to all partitions of the queue
    * @param groupsMax the pop makes no group beyond so many of its tenant
    */
-  public record Allowed(boolean maySubscribe, int groupsMax, MessageLimits terms) {
-    public static Allowed anyGroup(MessageLimits terms) {
-      return new Allowed(true, PlanHeaders.NO_LIMIT, terms);
+  public record Allowed(boolean maySubscribe, int groupsMax, MessageLimits limits) {
+    public static Allowed anyGroup(MessageLimits limits) {
+      return new Allowed(true, PlanHeaders.NO_LIMIT, limits);
     }
   }
 
@@ -106,7 +106,7 @@ public record PopRequest(
       long waitMs,
       UUID leaseId,
       Caller caller,
-      MessageLimits terms) {
+      MessageLimits limits) {
     return new PopRequest(
         tenant,
         Source.of(queue),
@@ -114,7 +114,7 @@ public record PopRequest(
         new Batch(batch, 0, Width.SENT),
         new Lease(false, 0, leaseId, caller),
         waitMs,
-        Allowed.anyGroup(terms));
+        Allowed.anyGroup(limits));
   }
 
   /**
@@ -130,7 +130,7 @@ public record PopRequest(
    * deliverer's may choose another start.
    */
   public boolean subscribesToAll() {
-    return (group().equals(QUEUE_MODE) && !terms().isForTarget())
+    return (group().equals(QUEUE_MODE) && !limits().isForTarget())
         || (subscriber().from() == null && !subscriber().fromNew());
   }
 
@@ -150,7 +150,7 @@ public record PopRequest(
     return lease.autoAck;
   }
 
-  public MessageLimits terms() {
-    return allowed.terms;
+  public MessageLimits limits() {
+    return allowed.limits;
   }
 }

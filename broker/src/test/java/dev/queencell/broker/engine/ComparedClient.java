@@ -189,7 +189,7 @@ final class ComparedClient {
       return;
     }
     boolean isLimited = choices.oneIn("limited", 10) && waitMs == 0;
-    var terms = MessageLimits.ordinary(isLimited ? 3 : PlanHeaders.NO_LIMIT);
+    var limits = MessageLimits.ordinary(isLimited ? 3 : PlanHeaders.NO_LIMIT);
     int messages = upTo("batch", 4);
     int partitions = choices.below("partitions", 3);
     boolean fromNew = choices.either("fromNew");
@@ -208,7 +208,7 @@ final class ComparedClient {
             new PopRequest.Batch(messages, partitions, width),
             new PopRequest.Lease(autoAck, 0, null, CALLER),
             waitMs,
-            PopRequest.Allowed.anyGroup(terms)));
+            PopRequest.Allowed.anyGroup(limits)));
     if (isLimited) {
       // A cursor that has met the limit pauses for a moment, and a restart would end that pause.
       simulation.pass(Duration.ofMillis(102));
@@ -346,7 +346,7 @@ final class ComparedClient {
                 pop.batch().width(),
                 pop.autoAck(),
                 pop.waitMs(),
-                pop.terms().openMax());
+                pop.limits().openMax());
     var response =
         engine()
             .pop(pop)
@@ -512,7 +512,7 @@ final class ComparedClient {
 
   private void receive() {
     var queue = sqsQueue(choices.pick("queue", SQS_QUEUES));
-    var terms =
+    var limits =
         new MessageLimits(
             PlanHeaders.NO_LIMIT,
             choices.pick("visibility", List.of(0, 2, 30)),
@@ -520,7 +520,7 @@ final class ComparedClient {
             MessageLimits.Redrive.ofPolicy(queue.name(), queue.sqs()));
     start(
         PopRequest.ofMessages(
-            TENANT, queue.name(), ignoresOrder ? 100 : upTo("batch", 3), 0, null, CALLER, terms));
+            TENANT, queue.name(), ignoresOrder ? 100 : upTo("batch", 3), 0, null, CALLER, limits));
   }
 
   private void reportToSqs(Batch batch, List<Received> some) {

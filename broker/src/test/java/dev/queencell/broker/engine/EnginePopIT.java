@@ -254,7 +254,7 @@ class EnginePopIT {
     ack(pop(0), AckStatus.FAILED);
     ack(pop(0), AckStatus.FAILED);
     cell.groupCalls().delete(TENANT, "g", queue, false);
-    long terms = cell.engine.stats().takeovers();
+    long takeovers = cell.engine.stats().takeovers();
     var all = new ArrayList<Got>();
     all.addAll(pop(20_000));
     all.addAll(pop(all.size() == 2 ? 0 : 20_000));
@@ -267,7 +267,7 @@ class EnginePopIT {
     assertEquals(List.of("1", "2"), texts(all).stream().sorted().toList());
     assertTrue(ack(all, AckStatus.COMPLETED).stream().allMatch(AckOutcome::success));
     assertEquals(List.of(), pop(0));
-    assertEquals(terms, cell.engine.stats().takeovers());
+    assertEquals(takeovers, cell.engine.stats().takeovers());
   }
 
   @Test

@@ -244,9 +244,9 @@ class PartitionMemoryIT {
 
   private static CompletableFuture<PopResult> popOne(EngineFixture cell) {
     var caller = new Caller("o".repeat(1_000), "u".repeat(1_000));
-    var terms = MessageLimits.ordinary(PlanHeaders.NO_LIMIT);
+    var limits = MessageLimits.ordinary(PlanHeaders.NO_LIMIT);
     return cell.engine
-        .pop(PopRequest.ofMessages(TENANT, "open", 1, 30_000, null, caller, terms))
+        .pop(PopRequest.ofMessages(TENANT, "open", 1, 30_000, null, caller, limits))
         .result();
   }
 

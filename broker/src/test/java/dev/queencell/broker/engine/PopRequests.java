@@ -58,7 +58,7 @@ public final class PopRequests {
   static PopRequest withDrawnLeaseId(PopRequest pop, RandomGenerator random) {
     return pop.autoAck() || random.nextBoolean()
         ? pop
-        : copy(pop, new UUID(random.nextLong(), random.nextLong()), pop.terms());
+        : copy(pop, new UUID(random.nextLong(), random.nextLong()), pop.limits());
   }
 
   private static PopRequest copy(PopRequest pop, UUID leaseId, MessageLimits limits) {

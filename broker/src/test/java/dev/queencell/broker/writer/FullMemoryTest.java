@@ -187,15 +187,15 @@ class FullMemoryTest {
   void aMessageStaysOutOfItsDeadLetterQueueUntilThereIsCapacityForItsPartition() {
     var dead = new SimulatedQueue(simulation, tenant, "dead").configure("'delivery':'shared'");
     var redrive = new MessageLimits.Redrive("dead", 1, one -> item("dead", one.partition()));
-    var terms = new MessageLimits(NO_LIMIT, 0, false, redrive);
+    var limits = new MessageLimits(NO_LIMIT, 0, false, redrive);
     jobs.configure("'delivery':'shared'").push("a");
-    jobs.pop(1, null, terms);
+    jobs.pop(1, null, limits);
     fill(tenant);
-    assertEquals(List.of("a"), texts(jobs.pop(1, null, terms)));
+    assertEquals(List.of("a"), texts(jobs.pop(1, null, limits)));
 
     simulation.engine().deleteQueue(tenant, "ballast");
 
-    assertEquals(List.of(), jobs.pop(1, null, terms));
+    assertEquals(List.of(), jobs.pop(1, null, limits));
     assertEquals(1, dead.pop(1).size());
   }
 

@@ -203,14 +203,14 @@ class HandleCommandTest {
               var text = Slice.utf8(message.payload().text() + message.deliveries());
               return new PushItem("dead", "p", null, null, text, message.frame().id(), 0, null);
             });
-    var terms = new MessageLimits(PlanHeaders.NO_LIMIT, 0, false, redrive);
+    var limits = new MessageLimits(PlanHeaders.NO_LIMIT, 0, false, redrive);
     ordered.push("a", "b");
-    var id = ordered.pop(1, null, terms).getFirst().frame().id();
-    ordered.pop(1, null, terms);
-    assertEquals(List.of("a"), texts(ordered.pop(1, null, terms)), "while the target is missing");
+    var id = ordered.pop(1, null, limits).getFirst().frame().id();
+    ordered.pop(1, null, limits);
+    assertEquals(List.of("a"), texts(ordered.pop(1, null, limits)), "while the target is missing");
     var waiting = queue(tenant, "dead", "ordered").start(1, 60_000, null, lease(10));
 
-    assertEquals(List.of("b"), texts(ordered.pop(1, null, terms)));
+    assertEquals(List.of("b"), texts(ordered.pop(1, null, limits)));
     assertEquals(List.of("a3"), texts(waiting.getNow(List.of())));
     assertEquals(id, waiting.join().getFirst().frame().id());
     assertEquals(1, ordered.view().pending());

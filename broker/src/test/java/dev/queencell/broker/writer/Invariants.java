@@ -209,7 +209,7 @@ final class Invariants {
       if (group == null || pop.isOver() || writer.parked.awaitsCapacity(pop)) {
         continue;
       }
-      if (pop.request.terms().isForTarget()
+      if (pop.request.limits().isForTarget()
           && TargetGroup.slots(group.queue, writer.clock.now()) == 0) {
         continue;
       }

@@ -296,7 +296,7 @@ class PagedDeferredTest extends PagingFixture {
             writer -> {
               var heir =
                   writer.directory.group(writer.directory.find(TENANT, "orders"), "successor");
-              heir.noteTerms(SimulatedQueue.ORDINARY.deferring(7 * 350));
+              heir.notePopLimits(SimulatedQueue.ORDINARY.deferring(7 * 350));
               writer.subscriptions.registerOnce(heir, request);
             });
     simulation.pass(Duration.ofSeconds(1));

@@ -158,10 +158,10 @@ class ReplayOrderTest extends PagingFixture {
       queue.ack(queue.startOn("new-order-" + order, 0).getNow(null), AckStatus.COMPLETED);
     }
     inMemoryMax += backlogOfOtherGroup;
-    var terms = MessageLimits.ordinary(1);
-    var leased = queue.pop(1, null, terms);
+    var limits = MessageLimits.ordinary(1);
+    var leased = queue.pop(1, null, limits);
 
-    assertEquals(List.of(), queue.pop(1, null, terms));
+    assertEquals(List.of(), queue.pop(1, null, limits));
     assertTrue(
         inMemory() <= 64 + 2 * 512 + backlogOfOtherGroup, inMemory() + " partitions are in memory");
     queue.ack(leased, AckStatus.COMPLETED);

@@ -280,9 +280,9 @@ class ReturningTurnsTest {
     postponeAll(100, SHORT_MS, 8_000);
     queue.push(jobs("n", 10));
 
-    var terms = MessageLimits.ordinary(2);
+    var limits = MessageLimits.ordinary(2);
     for (int i = 0; i < 80; i++) {
-      assertEquals(1, queue.pop(1, null, terms).size());
+      assertEquals(1, queue.pop(1, null, limits).size());
     }
   }
 

@@ -67,16 +67,16 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
     return pop(batch, null, ORDINARY);
   }
 
-  List<Received> pop(int batch, UUID leaseId, MessageLimits terms) {
-    var response = start(batch, 0, leaseId, terms);
+  List<Received> pop(int batch, UUID leaseId, MessageLimits limits) {
+    var response = start(batch, 0, leaseId, limits);
     assertTrue(response.isDone(), "a pop without a wait is answered at once");
     return response.join();
   }
 
   CompletableFuture<List<Received>> start(
-      int batch, long waitMs, UUID leaseId, MessageLimits terms) {
+      int batch, long waitMs, UUID leaseId, MessageLimits limits) {
     var request =
-        PopRequest.ofMessages(tenant, name, batch, waitMs, leaseId, Caller.UNKNOWN, terms);
+        PopRequest.ofMessages(tenant, name, batch, waitMs, leaseId, Caller.UNKNOWN, limits);
     return simulation
         .engine()
         .pop(request)

@@ -301,15 +301,15 @@ class StorageQuotaTest {
     var redrive =
         new MessageLimits.Redrive(
             "dead", 1, one -> new PushItem("dead", "p", null, null, one.payload(), null, 0, null));
-    var terms = new MessageLimits(PlanHeaders.NO_LIMIT, 0, false, redrive);
+    var limits = new MessageLimits(PlanHeaders.NO_LIMIT, 0, false, redrive);
     queue.configure("'delivery':'shared'").push("a");
-    queue.pop(1, null, terms);
+    queue.pop(1, null, limits);
     store(GIB + QUOTA);
-    assertEquals(List.of("a"), texts(queue.pop(1, null, terms)));
+    assertEquals(List.of("a"), texts(queue.pop(1, null, limits)));
 
     store(-GIB);
 
-    assertEquals(List.of(), queue.pop(1, null, terms));
+    assertEquals(List.of(), queue.pop(1, null, limits));
     assertEquals(List.of("a"), texts(dead.pop(1)));
   }
 

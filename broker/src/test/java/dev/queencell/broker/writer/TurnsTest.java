@@ -228,28 +228,28 @@ class TurnsTest {
   void theFailedJobsOfAStoppedWorkerLeaveOtherQueuesTheWholeLimit(String delivery) {
     start(1, delivery, 1_000);
     simulation.restartWith(PagingSizes.USUAL);
-    var terms = MessageLimits.ordinary(OPEN_MAX);
+    var limits = MessageLimits.ordinary(OPEN_MAX);
     push(IntStream.range(0, 2 * OPEN_MAX));
-    IntStream.range(0, 2).forEach(_ -> queue.ack(queue.pop(99, null, terms), AckStatus.FAILED));
+    IntStream.range(0, 2).forEach(_ -> queue.ack(queue.pop(99, null, limits), AckStatus.FAILED));
     simulation.pass(Duration.ofMinutes(1));
 
-    assertEquals(OPEN_MAX, mails().pop(99, null, terms).size());
+    assertEquals(OPEN_MAX, mails().pop(99, null, limits).size());
   }
 
   @Test
   void theLeasesOfAHungWorkerLeaveOtherQueuesAPartOfTheLimit() {
     start(1, "shared", 0);
-    var terms = MessageLimits.ordinary(OPEN_MAX);
+    var limits = MessageLimits.ordinary(OPEN_MAX);
     push(IntStream.generate(() -> 0).limit(2 * OPEN_MAX));
-    assertEquals(OPEN_MAX, queue.pop(99, null, terms).size());
+    assertEquals(OPEN_MAX, queue.pop(99, null, limits).size());
     var mails = mails();
 
-    var first = mails.pop(99, null, terms);
+    var first = mails.pop(99, null, limits);
     assertEquals(1, first.size());
-    assertEquals(List.of(), mails.pop(99, null, terms));
-    assertEquals(List.of(), queue.pop(99, null, terms));
+    assertEquals(List.of(), mails.pop(99, null, limits));
+    assertEquals(List.of(), queue.pop(99, null, limits));
     mails.ack(first, AckStatus.COMPLETED);
-    assertEquals(1, mails.pop(99, null, terms).size());
+    assertEquals(1, mails.pop(99, null, limits).size());
   }
 
   private SimulatedQueue mails() {

@@ -103,7 +103,7 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
             new PopRequest.Allowed(
                 access.grants().mayConsume(queue, null, groupName),
                 PlanHeaders.limit(header, PlanHeaders.GROUPS_MAX),
-                terms(header)));
+                limits(header)));
     return new PopQuery(request, longPoll, timeoutMs, chosen);
   }
 
@@ -116,12 +116,12 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
     };
   }
 
-  private static MessageLimits terms(UnaryOperator<String> header) {
-    var terms =
+  private static MessageLimits limits(UnaryOperator<String> header) {
+    var limits =
         MessageLimits.ordinary(PlanHeaders.limit(header, PlanHeaders.OPEN_MESSAGES_MAX))
             .deferring(TenantLimits.retainedBytesMax(header));
     var call = TargetCall.parse(header.apply(InternalHeader.TARGET.field));
-    return call == null ? terms : terms.ofTarget(call.revision());
+    return call == null ? limits : limits.ofTarget(call.revision());
   }
 
   /** How long the engine may park a pop whose client waits for {@code timeoutMs}. */

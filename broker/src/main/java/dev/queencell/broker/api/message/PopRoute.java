@@ -79,7 +79,7 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
                 query.request().group(),
                 cipher,
                 pops.timeline(),
-                query.request().terms().isForTarget())
+                query.request().limits().isForTarget())
             .write(query.queueShown(), query.chosen());
     counters.popResponseBytes.add(json.size());
     return json;

@@ -125,11 +125,11 @@ final class MoveRunner implements AutoCloseable {
     if (batch == 0) {
       return true;
     }
-    var terms = new MessageLimits(Integer.MAX_VALUE, LEASE_SECONDS, false, null);
+    var limits = new MessageLimits(Integer.MAX_VALUE, LEASE_SECONDS, false, null);
     var ticket =
         engine.pop(
             PopRequest.ofMessages(
-                source.tenant(), source.name(), batch, 0, null, Caller.UNKNOWN, terms));
+                source.tenant(), source.name(), batch, 0, null, Caller.UNKNOWN, limits));
     boolean movedAll = false;
     try (var share = engine.shares().responses.open(source.tenant())) {
       var popped = EngineResults.await(ticket.result());

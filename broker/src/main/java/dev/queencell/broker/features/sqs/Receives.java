@@ -186,7 +186,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
     private void pop(SqsQueue queue, long waitMs, UUID leaseId) {
       int batch = Math.clamp(call.limit(SqsHeaders.BATCH_MAX), 1, messagesMax);
       long leftMs = Math.max(0, waitMs - elapsedMs());
-      var terms =
+      var limits =
           new MessageLimits(
               call.limit(SqsHeaders.OPEN_MESSAGES_MAX),
               leaseSeconds(queue),
@@ -196,7 +196,8 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
       var pop =
           pops.start(
               call.exchange,
-              PopRequest.ofMessages(call.tenant, queueName, batch, leftMs, leaseId, caller, terms));
+              PopRequest.ofMessages(
+                  call.tenant, queueName, batch, leftMs, leaseId, caller, limits));
       if (leftMs > 0) {
         pop.endWaitAfter(leftMs + OVERDUE_MS);
       }

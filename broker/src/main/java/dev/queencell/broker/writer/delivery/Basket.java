@@ -179,7 +179,7 @@ public final class Basket {
   }
 
   public long leaseSeconds(GroupCursor cursor) {
-    int exactSeconds = request.terms().leaseSeconds();
+    int exactSeconds = request.limits().leaseSeconds();
     if (exactSeconds != MessageLimits.QUEUE_LEASE) {
       return Math.min(exactSeconds, Limits.LEASE_SECONDS_MAX);
     }

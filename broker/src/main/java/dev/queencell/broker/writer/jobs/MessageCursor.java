@@ -324,9 +324,9 @@ final class MessageCursor extends GroupCursor {
     boolean cannotDeferHead = headDueMicros != 0 && defers() && budget.isFull(group);
     return isAtOpenLimit()
         || cannotDeferHead
-        || (group.terms() != null
+        || (group.popLimits() != null
             && undelivered() + deferred.dueCount() > 0
-            && budget.available(group, group.terms(), /* redelivering= */ 0) == 0);
+            && budget.available(group, group.popLimits(), /* redelivering= */ 0) == 0);
   }
 
   @Override

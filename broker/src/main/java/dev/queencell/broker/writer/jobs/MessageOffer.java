@@ -133,11 +133,11 @@ final class MessageOffer implements Basket.Offer {
       return;
     }
     left = Math.min(basket.wanted(), Math.min(cursor.concurrencyLeft(), cursor.rateLeft()));
-    if (cursor.keepsOrder() && basket.request.terms().isForTarget()) {
+    if (cursor.keepsOrder() && basket.request.limits().isForTarget()) {
       // The proxy calls the target with all messages of a pop at once, which would break the order.
       left = Math.min(left, 1);
     }
-    if (left == 0 || timeouts.beginsRedrive(cursor, basket.request.terms().redrive(), left)) {
+    if (left == 0 || timeouts.beginsRedrive(cursor, basket.request.limits().redrive(), left)) {
       return;
     }
     if (cursor.deferred.dueCount() == 1
@@ -482,7 +482,7 @@ final class MessageOffer implements Basket.Offer {
    */
   private boolean setsAside(OpenMessage delayed, Segment segment, Frames.Reader frame) {
     long now = visible.nowMicros();
-    if (cursor.keepsOrder() || !basket.request.terms().passesDelayed()) {
+    if (cursor.keepsOrder() || !basket.request.limits().passesDelayed()) {
       headDueMicros = delayed.dueMicros;
       return false;
     }
@@ -522,7 +522,7 @@ final class MessageOffer implements Basket.Offer {
 
   /** How many more messages this pop may open, beside those in its offers so far. */
   private int available() {
-    return budget.available(cursor.group, basket.request.terms(), basket.redelivering())
+    return budget.available(cursor.group, basket.request.limits(), basket.redelivering())
         - basket.opening();
   }
 

@@ -53,8 +53,8 @@ public final class OpenBudget {
 
   private static final int DEFERRAL_BYTES_PER_SECOND = 10 * DEFERRAL_BURST_BYTES;
 
-  /** The storage bound until a pop of the group has brought the tenant's quota in its terms. */
-  private static final long DEFERRED_BYTES_WITHOUT_TERMS = 256L * 1024 * 1024;
+  /** The storage bound until a pop of the group has brought the tenant's quota in its limits. */
+  private static final long DEFERRED_BYTES_WITHOUT_QUOTA = 256L * 1024 * 1024;
 
   /** Whether a waiting message may be moved from memory to a database row: now, later or not. */
   public enum Deferral {
@@ -125,10 +125,10 @@ public final class OpenBudget {
   }
 
   /** How many more messages a group may open, if its pop leases {@code redelivering} ones again. */
-  public int available(Group group, MessageLimits terms, int redelivering) {
+  public int available(Group group, MessageLimits limits, int redelivering) {
     var tenant = group.queue.tenant();
     var account = accounts.get(tenant);
-    long planMax = terms.openMax();
+    long planMax = limits.openMax();
     long leased = account == null ? 0 : account.leased;
     long planReserve =
         Math.min(planMax / GROUP_PARTS - group.leasedMessages(), 2 * planMax - leased);
@@ -197,7 +197,9 @@ public final class OpenBudget {
     var tenant = group.queue.tenant();
     var account = accounts.get(tenant);
     long bytesMax =
-        group.terms() == null ? DEFERRED_BYTES_WITHOUT_TERMS : group.terms().deferredBytesMax();
+        group.popLimits() == null
+            ? DEFERRED_BYTES_WITHOUT_QUOTA
+            : group.popLimits().deferredBytesMax();
     long bytes =
         (account == null ? 0 : account.deferredBytes) + elsewhere.bytes.applyAsLong(tenant);
     return bytes >= bytesMax || lacksDisk.test(tenant);
@@ -206,7 +208,7 @@ public final class OpenBudget {
   /** As {@link #isFull}, by the quota that came with the last pop of any of the queue's groups. */
   public boolean lacksStorageToDefer(Queue queue) {
     return queue.groups.values().stream()
-        .filter(group -> group.terms() != null)
+        .filter(group -> group.popLimits() != null)
         .max(Comparator.comparingLong(group -> group.lastPopMicros()))
         .filter(this::isFull)
         .isPresent();

@@ -57,7 +57,7 @@ final class PagingState {
         queue.filled.subscribers().stream().filter(Group::isSeeding).toList(),
         group -> {
           out.text(group.name);
-          group.saveTerms(out);
+          group.savePopLimits(out);
         });
     out.number(paged.withWork).number(paged.resumedEpoch).number(paged.cursorsMax);
     out.flag(paged.isCounting() && paged.recount.scope == Recount.Scope.READERS);

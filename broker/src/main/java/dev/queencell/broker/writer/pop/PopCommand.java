@@ -189,7 +189,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   void noteFlagsOf(Group asked) {
     policy = policy.and(asked.conflates(), asked.options(), request);
     limited |= asked.cursorsAtOpenLimit() > 0;
-    asked.noteTerms(request.terms());
+    asked.notePopLimits(request.limits());
   }
 
   @Override

@@ -74,8 +74,8 @@ public final class Group {
 
   int cursorsAtOpenLimit; // Cursors that wait because a limit on open messages is reached.
 
-  /** The last pop's <em>terms</em>: its limits on open messages and deferred bytes; or null. */
-  private MessageLimits terms;
+  /** The last pop's limits on open messages and deferred bytes; or null. */
+  private MessageLimits popLimits;
 
   private long defersFromMicros; // No message is deferred before this time.
 
@@ -426,8 +426,8 @@ public final class Group {
     lastPopMicros = commit.nowMicros();
   }
 
-  public void noteTerms(MessageLimits limits) {
-    terms = limits;
+  public void notePopLimits(MessageLimits limits) {
+    popLimits = limits;
   }
 
   /** Records a delivery, with how long its first message had been due. */
@@ -505,28 +505,28 @@ public final class Group {
   /** Saves what the group's row lacks, for {@link #restore}. The order is a stored format. */
   public void save(StateOutput out) {
     out.number(lastPopMicros).number(lastAckMicros).number(defersFromMicros);
-    saveTerms(out);
+    savePopLimits(out);
   }
 
-  public void saveTerms(StateOutput out) {
-    out.optional(terms, last -> out.number(last.openMax()).number(last.deferredBytesMax()));
+  public void savePopLimits(StateOutput out) {
+    out.optional(popLimits, last -> out.number(last.openMax()).number(last.deferredBytesMax()));
   }
 
-  /** Notes an unfinished seeding at a load, with the {@link #terms} that its backfill needs. */
+  /** Notes an unfinished seeding at a load, with the {@link #popLimits} that its backfill needs. */
   public void restoreSeeding(StateInput in) {
     wasSeeding = true;
-    restoreTerms(in);
+    restorePopLimits(in);
   }
 
-  private void restoreTerms(StateInput in) {
-    terms = in.optional(() -> MessageLimits.ordinary(in.integer()).deferring(in.number()));
+  private void restorePopLimits(StateInput in) {
+    popLimits = in.optional(() -> MessageLimits.ordinary(in.integer()).deferring(in.number()));
   }
 
   public void restore(StateInput in) {
     lastPopMicros = in.number();
     lastAckMicros = in.number();
     defersFromMicros = in.number();
-    restoreTerms(in);
+    restorePopLimits(in);
   }
 
   // What other packages read.
@@ -579,8 +579,8 @@ public final class Group {
     return cursorsAtOpenLimit;
   }
 
-  public MessageLimits terms() {
-    return terms;
+  public MessageLimits popLimits() {
+    return popLimits;
   }
 
   public long defersFromMicros() {

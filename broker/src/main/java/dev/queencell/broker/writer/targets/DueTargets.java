@@ -135,14 +135,14 @@ public final class DueTargets implements PopHooks, TenantHooks {
   /** Refuses a deliverer's pop for a target that has been changed or removed since its listing. */
   @Override
   public boolean admits(PopRequest request) {
-    return !request.terms().isForTarget()
+    return !request.limits().isForTarget()
         || TargetGroup.isCurrent(
-            directory.find(request.tenant(), request.queue()), request.terms().targetRevision());
+            directory.find(request.tenant(), request.queue()), request.limits().targetRevision());
   }
 
   @Override
   public int batchMax(PopRequest request, Group group) {
-    return request.terms().isForTarget()
+    return request.limits().isForTarget()
         ? TargetGroup.slots(group.queue, group.nowMicros())
         : Integer.MAX_VALUE;
   }
@@ -155,14 +155,14 @@ public final class DueTargets implements PopHooks, TenantHooks {
 
   @Override
   public void served(PopRequest request, Group group) {
-    if (request.terms().isForTarget()) {
+    if (request.limits().isForTarget()) {
       reviewWithoutBackoff(group.queue);
     }
   }
 
   @Override
   public void parked(PopRequest request, Group group) {
-    var watch = request.terms().isForTarget() ? watches.get(group.queue.key) : null;
+    var watch = request.limits().isForTarget() ? watches.get(group.queue.key) : null;
     if (watch != null) {
       watch.isPopped = true;
     }

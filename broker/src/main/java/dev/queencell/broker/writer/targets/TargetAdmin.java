@@ -199,7 +199,7 @@ public record TargetAdmin(
   private void change(Queue queue, QueueOptions options) {
     var group = queue.groups.get(PopRequest.QUEUE_MODE);
     if (group != null) {
-      parked.endEmpty(group, pop -> pop.terms().isForTarget());
+      parked.endEmpty(group, pop -> pop.limits().isForTarget());
     }
     queues.change(queue, queue.namespace(), queue.task(), options);
   }
