@@ -35,7 +35,7 @@ final class OwnerLoop implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(OwnerLoop.class);
 
   /** How long the ownership lasts without a renewal; safety never depends on it. */
-  private static final long OWNER_TERM_MS = 3_000;
+  private static final long OWNER_LEASE_MS = 3_000;
 
   private static final long RENEW_INTERVAL_MS = 1_000;
   private static final long STANDBY_POLL_MS = 500;
@@ -134,7 +134,7 @@ final class OwnerLoop implements Runnable {
       while (!isClosing(0)) {
         database.beginTakeOver();
         database.primary().inspect(control);
-        var epoch = OwnerRow.take(control, holder, config.ownUrl(), OWNER_TERM_MS);
+        var epoch = OwnerRow.take(control, holder, config.ownUrl(), OWNER_LEASE_MS);
         if (epoch.isPresent()) {
           releaseIfMigrated(control);
           own(control, epoch.get());
@@ -259,7 +259,7 @@ final class OwnerLoop implements Runnable {
   private void renew(Connection control, long epoch, CountDownLatch over, Runnable onLoss) {
     try {
       while (!over.await(RENEW_INTERVAL_MS, TimeUnit.MILLISECONDS)) {
-        if (!OwnerRow.renew(control, holder, epoch, OWNER_TERM_MS)) {
+        if (!OwnerRow.renew(control, holder, epoch, OWNER_LEASE_MS)) {
           LOG.warn("epoch {} has ended: another broker has taken over", epoch);
           onLoss.run();
           return;

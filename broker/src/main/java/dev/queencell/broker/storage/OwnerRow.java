@@ -24,7 +24,7 @@ public record OwnerRow(long epoch, String url) {
    * @param url the caller's URL. A former owner with the same URL and no session left is the
    *     caller's predecessor, so its deadline is not waited for. A URL with port 0 never matches.
    */
-  public static Optional<Long> take(Connection connection, UUID holder, String url, long termMs)
+  public static Optional<Long> take(Connection connection, UUID holder, String url, long leaseMs)
       throws SQLException {
     connection.setAutoCommit(false);
     try {
@@ -34,7 +34,7 @@ public record OwnerRow(long epoch, String url) {
       long fence = FencedSession.FENCE_KEY;
       var epoch = tx.one("owner_take", Long.class, holder, url, holder, predecessor, fence);
       if (epoch.isPresent()) {
-        renew(connection, holder, epoch.get(), termMs);
+        renew(connection, holder, epoch.get(), leaseMs);
       }
       connection.commit();
       return epoch;
@@ -46,10 +46,10 @@ public record OwnerRow(long epoch, String url) {
   }
 
   /** Extends the deadline; false when the ownership is lost. */
-  public static boolean renew(Connection connection, UUID holder, long epoch, long termMs)
+  public static boolean renew(Connection connection, UUID holder, long epoch, long leaseMs)
       throws SQLException {
     return new Tx(connection, SQL)
-        .one("owner_renew", row -> true, termMs, epoch, holder)
+        .one("owner_renew", row -> true, leaseMs, epoch, holder)
         .isPresent();
   }
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests how the plan limits in a proxy's headers affect queues, and what is deleted with age. */
 @Timeout(120)
-class PlanTermsIT extends SkippingBrokerCase {
+class PlanLimitsIT extends SkippingBrokerCase {
 
   private final UUID tenant = UUID.randomUUID();
   private final ApiClient neighbour = api.asNewTenant();
