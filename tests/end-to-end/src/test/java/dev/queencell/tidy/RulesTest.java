@@ -157,6 +157,7 @@ class RulesTest {
             file(sql + "dead.sql", ""),
             file(sql + "keys.sql", "-- name: find\nSELECT 1;\n\n-- name: lose\nSELECT 2;\n"),
             file(sql + "V1__first.sql", ""),
+            file("m/schema.sql", ""),
             file(
                 "m/src/main/java/dev/x/A.java",
                 "read(\"used.sql\"); sql(\"store/also_used\"); one(\"keys/find\");"),

@@ -24,7 +24,8 @@ final class TreeRules {
   private static final Pattern NAME = Pattern.compile("[\"/]([\\w./-]++)(?=\")");
   private static final Pattern SCRIPT_QUERY =
       Pattern.compile("(?:query|read)_database \\S+ ([\\w,-]+)");
-  private static final Pattern MIGRATION = Pattern.compile("[VR][0-9_.]*__\\w+\\.sql");
+  private static final Pattern MIGRATION_OR_SCHEMA =
+      Pattern.compile("([VR][0-9_.]*__\\w+|schema)\\.sql");
   private static final Pattern LINK = Pattern.compile("\\[[^\\]]*\\]\\(([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("^#{1,6} +(.*)$");
   private static final Pattern FENCE = Pattern.compile("^\\s*(```|~~~)");
@@ -57,7 +58,7 @@ final class TreeRules {
     var found = new ArrayList<String>();
     var named = new HashMap<String, Set<String>>();
     for (var sql : files) {
-      if (sql.isSql() && !MIGRATION.matcher(sql.name()).matches()) {
+      if (sql.isSql() && !MIGRATION_OR_SCHEMA.matcher(sql.name()).matches()) {
         var stem = sql.name().substring(0, sql.name().length() - ".sql".length());
         var statements =
             STATEMENT
