@@ -20,7 +20,7 @@ public record AckAndPopResult(
   public static final String NOT_SENT = "not_sent";
 
   static AckAndPopResult parse(byte[] body, int expected, PopOrigin origin) {
-    var rows = new Rows("pop", body, PoppedMessage.COLUMNS, PopResult.FIELDS);
+    var rows = new Rows(body, PoppedMessage.COLUMNS, PopResult.FIELDS);
     var acknowledged = rows.field(PopResult.ACKNOWLEDGED);
     var refused = new ArrayList<AckResult.Refused>();
     for (var each : acknowledged.path("refused")) {
@@ -32,8 +32,8 @@ public record AckAndPopResult(
     }
     int succeeded = acknowledged.path("succeeded").asInt(0);
     if (succeeded + refused.size() != expected) {
-      throw BadResponse.of(
-          "pop", "%d outcomes for %d acks".formatted(succeeded + refused.size(), expected));
+      throw Json.malformed(
+          "%d outcomes for %d acks".formatted(succeeded + refused.size(), expected));
     }
     return new AckAndPopResult(
         new AckResult(succeeded, acknowledged.path("deadLettered").asInt(0), List.copyOf(refused)),

@@ -33,9 +33,9 @@ public record AckResult(int succeeded, int deadLettered, List<Refused> refused) 
   }
 
   static AckResult parse(byte[] body, int expected) {
-    var rows = new Rows("ack", body, Rows.Shape.ARRAY_OR_ONE_ROW, COLUMNS);
+    var rows = new Rows(body, Rows.Shape.ARRAY_OR_ONE_ROW, COLUMNS);
     if (rows.size() != expected) {
-      throw BadResponse.of("ack", "%d rows for %d acks".formatted(rows.size(), expected));
+      throw Json.malformed("%d rows for %d acks".formatted(rows.size(), expected));
     }
     var refused = new ArrayList<Refused>();
     int deadLettered = 0;

@@ -1,7 +1,7 @@
 package dev.queencell.client;
 
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 record AckRetries(
     Function<AckBatch, AckResult> request,
     int leaseSeconds,
-    CountDownLatch stopped,
+    BooleanSupplier isStopped,
     Consumer<Throwable> onFailure) {
   private static final long STOP_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -50,25 +50,24 @@ record AckRetries(
 
   private AckResult sendUntilResponse(AckBatch acks) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(leaseSeconds);
-    for (var backoff = new Backoff(new CountDownLatch(1)); ; backoff.await()) {
+    for (int attempt = 1; ; attempt++) {
       try {
         return request.apply(acks);
       } catch (QueenException e) {
         long now = System.nanoTime();
-        if (stopped.getCount() == 0) {
+        if (isStopped.getAsBoolean()) {
           deadline = now + Math.min(deadline - now, STOP_NANOS);
         }
-        if (!mayPass(e) || now - deadline > 0) {
+        if (!Refusals.isTemporary(e) || now - deadline > 0) {
           throw e;
         }
         onFailure.accept(e);
       }
+      try {
+        Thread.sleep(Backoff.ofWorkerMs(attempt));
+      } catch (InterruptedException e) {
+        // Only the deadline gives up an ack.
+      }
     }
-  }
-
-  static boolean mayPass(QueenException e) {
-    return !(e instanceof QueenStatusException refusal)
-        || refusal.status() >= 500
-        || refusal.status() == 429;
   }
 }

@@ -1,42 +1,38 @@
 package dev.queencell.client;
 
 import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.ThreadLocalRandom;
 
-/** Exponential backoff between a consume loop's attempts, up to a maximum. Used by one thread. */
+/** The waits between attempts, in milliseconds. The first attempt is 1. */
 final class Backoff {
   /** How long temporary errors are retried, unless the caller gives a time. */
   static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  private static final Logger LOG = LoggerFactory.getLogger(Backoff.class);
-  private static final long FIRST_MS = 100;
-  private static final long MAX_MS = 5_000;
+  private static final double JITTER = 0.2;
 
-  private final CountDownLatch stopped;
-  private long waitMs = FIRST_MS;
+  private Backoff() {}
 
-  Backoff(CountDownLatch stopped) {
-    this.stopped = stopped;
+  /** After a failed pop or ack of a worker. */
+  static long ofWorkerMs(int attempt) {
+    return doubling(100, 5_000, attempt);
   }
 
-  /** Waits, unless the loop is stopped meanwhile. */
-  void await() {
-    pause(stopped, waitMs);
-    waitMs = Math.min(MAX_MS, waitMs * 2);
+  /** After a failed push or transaction. */
+  static long ofSendMs(int attempt, QueenException failure) {
+    long mostMs = doubling(50, 1_600, attempt);
+    return Refusals.retryAfterMs(failure)
+        + ThreadLocalRandom.current().nextLong(mostMs / 2, mostMs);
   }
 
-  static void pause(CountDownLatch stopped, long waitMs) {
-    try {
-      var ignored = stopped.await(waitMs, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      LOG.debug("closed while backing off");
-    }
+  /** After a 429 to any other call; {@code retryAfterSeconds} is -1 without that header. */
+  static long ofRateLimitMs(int attempt, int retryAfterSeconds) {
+    double jitter = ThreadLocalRandom.current().nextDouble(1 - JITTER, 1 + JITTER);
+    return retryAfterSeconds < 0
+        ? doubling(500, 30_000, attempt)
+        : (long) (retryAfterSeconds * 1000L * jitter);
   }
 
-  void reset() {
-    waitMs = FIRST_MS;
+  private static long doubling(long firstMs, long mostMs, int attempt) {
+    return Math.min(mostMs, firstMs << Math.min(attempt - 1, 10));
   }
 }

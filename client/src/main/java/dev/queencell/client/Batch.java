@@ -113,7 +113,7 @@ abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
   }
 
   /** Closes the document and passes it to {@code request}; more items can be added afterwards. */
-  final byte[] send(Function<JsonBytes, byte[]> request) {
+  final <T> T send(Function<JsonBytes, T> request) {
     try {
       return request.apply(closed());
     } finally {

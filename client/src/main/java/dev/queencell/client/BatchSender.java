@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -21,8 +20,6 @@ import java.util.concurrent.atomic.AtomicLong;
  * </ul>
  */
 final class BatchSender {
-  private static final long FIRST_WAIT_MS = 50;
-  private static final int DOUBLINGS_MAX = 5;
   private static final Set<String> TEMPORARY =
       Set.of(Codes.IN_DOUBT, Codes.NOT_COMMITTED, Codes.QUEUE_FULL, Codes.SPOOL_FULL);
 
@@ -150,7 +147,7 @@ final class BatchSender {
       if (e instanceof QueenStatusException refusal) {
         return refused(batch, refusal, backingOff, attempt);
       }
-      pause(batch, attempt, 0);
+      pause(batch, attempt, e);
       return true;
     }
   }
@@ -190,9 +187,9 @@ final class BatchSender {
     if (e.code().equals(Codes.QUEUE_FULL)) {
       batch.forEach(message -> backingOff.add(message.lane));
     } else if (status == 408 || status == 429 || status >= 500) {
-      pause(batch, attempt, e.retryAfterSeconds());
+      pause(batch, attempt, e);
     } else {
-      batch.forEach(message -> message.fail(Reason.of(e), "refused", e));
+      batch.forEach(message -> message.fail(Refusals.reasonOf(e), "refused", e));
     }
     return true;
   }
@@ -253,15 +250,8 @@ final class BatchSender {
     return body;
   }
 
-  private void pause(List<Message> batch, int attempt, int retryAfterSeconds)
+  private void pause(List<Message> batch, int attempt, QueenException e)
       throws InterruptedException {
-    Thread.sleep(Math.clamp(leftMs(batch), 0, waitMs(attempt, retryAfterSeconds)));
-  }
-
-  /** The wait after a failed attempt, of which the first is 1. */
-  static long waitMs(int attempt, int retryAfterSeconds) {
-    long backoffMs = FIRST_WAIT_MS << Math.min(attempt - 1, DOUBLINGS_MAX);
-    return Math.max(0, retryAfterSeconds * 1000L)
-        + ThreadLocalRandom.current().nextLong(backoffMs / 2, backoffMs);
+    Thread.sleep(Math.clamp(leftMs(batch), 0, Backoff.ofSendMs(attempt, e)));
   }
 }

@@ -1,10 +1,8 @@
 package dev.queencell.client;
 
-import java.lang.reflect.Type;
+import dev.queencell.client.QueenTransportException.Failure;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Function;
-import java.util.function.UnaryOperator;
 
 /**
  * Commits the transactions of {@link Message#complete}. Only one transaction can commit for a
@@ -14,17 +12,11 @@ import java.util.function.UnaryOperator;
 final class Completions implements PopOrigin.Completer {
   private static final long TURN_MS_MAX = 1_000;
 
-  /** Posts the body of a transaction once, and returns the response's. */
-  private final UnaryOperator<byte[]> post;
-
-  private final RatePace pace;
-  private final Function<Type, Codec<Object>> codecs;
+  private final ClientContext context;
   private final ReentrantLock turn = new ReentrantLock(true);
 
-  Completions(UnaryOperator<byte[]> post, RatePace pace, Function<Type, Codec<Object>> codecs) {
-    this.post = post;
-    this.pace = pace;
-    this.codecs = codecs;
+  Completions(ClientContext context) {
+    this.context = context;
   }
 
   @Override
@@ -33,7 +25,8 @@ final class Completions implements PopOrigin.Completer {
       throw new IllegalStateException("a job that was popped with auto-ack is completed already");
     }
     var batch = new TransactionBatch().ack(job, AckStatus.COMPLETED);
-    followUps.forEach(each -> batch.push(each.encoded(codecs).identified(), each.hasId()));
+    followUps.forEach(
+        each -> batch.push(each.encoded(context.codecs()).identified(), each.hasId()));
     var body = batch.send(state::addTo);
     try {
       awaitTurn(job);
@@ -43,7 +36,7 @@ final class Completions implements PopOrigin.Completer {
       throw e;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new QueenTransportException("complete", QueenTransportException.Failure.INTERRUPTED, e);
+      throw new QueenTransportException("complete", Failure.INTERRUPTED, e, true);
     }
   }
 
@@ -62,48 +55,48 @@ final class Completions implements PopOrigin.Completer {
   private void awaitTurn(PoppedMessage job) throws InterruptedException {
     turn.lockInterruptibly();
     try {
-      Thread.sleep(job.stopping() ? 0 : Math.min(TURN_MS_MAX, pace.shortfallMs()));
+      long waitMs = Math.min(TURN_MS_MAX, context.requests().pace().shortfallMs());
+      Thread.sleep(job.stopping() ? 0 : waitMs);
     } finally {
       turn.unlock();
     }
   }
 
-  private void commit(byte[] body) throws InterruptedException {
+  private void commit(JsonBytes body) throws InterruptedException {
     long deadline = System.nanoTime() + Backoff.PATIENCE.toNanos();
     QueenException doubt = null;
     for (int attempt = 1; ; attempt++) {
+      boolean isInDoubt = doubt != null;
       try {
-        var response = post.apply(body);
-        var result = TransactionResult.parse(response);
-        if (!result.committed() && !isOwnCommit(response, doubt != null)) {
-          throw new RolledBackException(result, doubt != null);
+        var result =
+            context.postBatch(TransactionBatch.PATH, body, json -> resultOf(json, isInDoubt));
+        if (!result.committed()) {
+          throw new RolledBackException(result, isInDoubt);
         }
         return;
       } catch (QueenException e) {
         doubt = e.outcomeUnknown() ? e : doubt;
-        if (!AckRetries.mayPass(e) || System.nanoTime() - deadline > 0) {
+        if (!Refusals.isTemporary(e) || System.nanoTime() - deadline > 0) {
           throw doubt == null ? e : doubt;
         }
-        Thread.sleep(
-            BatchSender.waitMs(
-                attempt,
-                e instanceof QueenStatusException refusal ? refusal.retryAfterSeconds() : 0));
+        Thread.sleep(Backoff.ofSendMs(attempt, e));
       }
     }
   }
 
   /**
-   * Whether a repeat was rolled back only because an earlier attempt, ours or the proxy's, has
-   * committed.
+   * A repeat that rolls back because an earlier attempt, ours or the proxy's, has committed, counts
+   * as committed.
    */
-  private static boolean isOwnCommit(byte[] response, boolean isInDoubt) {
-    var rollback = Json.tree("transaction", response);
-    if (rollback.path("reason").asString("").equals(Codes.DUPLICATE)) {
-      // Only an id that was generated here rolls back, and nobody else can have stored that.
-      return true;
-    }
-    var code = rollback.path("code").asString("");
-    return code.equals(Codes.ALREADY_COMMITTED)
-        || (isInDoubt && code.equals(Codes.MAYBE_COMMITTED));
+  private static TransactionResult resultOf(byte[] response, boolean isInDoubt) {
+    var result = TransactionResult.parse(response);
+    var code = result.committed() ? "" : Json.tree(response).path("code").asString("");
+    // Only an id that was generated here rolls back as a duplicate, and nobody else can have stored
+    // that.
+    boolean isOwnCommit =
+        result.reason().equals(Codes.DUPLICATE)
+            || code.equals(Codes.ALREADY_COMMITTED)
+            || (isInDoubt && code.equals(Codes.MAYBE_COMMITTED));
+    return isOwnCommit ? new TransactionResult(true, "", "") : result;
   }
 }

@@ -100,21 +100,17 @@ final class Connection {
   }
 
   /** Connects, with TLS to the named host unless {@code tls} is null. */
-  void open(
-      InetSocketAddress address,
-      String host,
-      QueenTransport.Tls tls,
-      QueenTransport.Options options)
+  void open(InetSocketAddress address, String host, Tls tls, long connectMs, long handshakeMs)
       throws IOException {
     socket = tcp;
     try {
       tcp.setTcpNoDelay(true);
       tcp.setKeepAlive(true);
-      tcp.connect(address, Math.clamp(options.connectTimeoutMs(), 1, Integer.MAX_VALUE));
+      tcp.connect(address, Math.clamp(connectMs, 1, Integer.MAX_VALUE));
       // A tunnel keeps the timeout with which it was made.
       tcp.setSoTimeout(0);
       if (tls != null) {
-        allowSilence(TimeUnit.MILLISECONDS.toNanos(options.responseTimeoutMs()));
+        allowSilence(TimeUnit.MILLISECONDS.toNanos(handshakeMs));
         socket = tls.handshake(tcp, host, address.getPort());
       }
     } catch (IOException e) {
@@ -139,7 +135,8 @@ final class Connection {
    *
    * @param whenSent runs between the two
    */
-  Response exchange(JsonBytes start, byte[] rest, int restLength, long timeoutMs, Runnable whenSent)
+  Response exchange(
+      JsonBytes start, JsonBytes rest, int restLength, long timeoutMs, Runnable whenSent)
       throws IOException {
     reusable = false;
     allowSilence(TimeUnit.MILLISECONDS.toNanos(timeoutMs));
@@ -174,10 +171,10 @@ final class Connection {
   }
 
   /** False when the server stopped reading: its refusal of a large body may still be there. */
-  private boolean write(byte[] bytes, int length) {
+  private boolean write(JsonBytes bytes, int length) {
     try {
       for (int at = 0; at < length; at += TRANSFER_BYTES) {
-        out.write(bytes, at, Math.min(TRANSFER_BYTES, length - at));
+        out.write(bytes.buffer(), at, Math.min(TRANSFER_BYTES, length - at));
         lastActiveNanos = System.nanoTime();
       }
       return true;

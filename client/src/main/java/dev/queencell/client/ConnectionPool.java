@@ -40,8 +40,8 @@ final class ConnectionPool {
 
   private final String host;
   private final int port;
-  private final QueenTransport.Tls tls;
-  private final QueenTransport.Options options;
+  final Tls tls;
+  final PoolLimits limits;
 
   /** The pool that watches and closes this pool's connections: this pool itself, or its parent. */
   private final ConnectionPool owner;
@@ -56,26 +56,19 @@ final class ConnectionPool {
   /** The shortest timeout of any request so far. */
   private volatile long timeoutMinMs = Long.MAX_VALUE;
 
-  /** Opens nothing yet; {@code tls} is null for plain HTTP. */
-  ConnectionPool(String host, int port, QueenTransport.Tls tls, QueenTransport.Options options) {
+  /**
+   * Opens nothing yet.
+   *
+   * @param tls null for plain HTTP
+   * @param parent shares its watchdog, which is a platform thread; null for none
+   */
+  ConnectionPool(String host, int port, Tls tls, PoolLimits limits, ConnectionPool parent) {
     this.host = host;
     this.port = port;
     this.tls = tls;
-    this.options = options;
-    slots = new Semaphore(options.connectionsMax(), true);
-    owner = this;
-  }
-
-  /**
-   * A pool with its own connections and limits. It shares the watchdog, which is a platform thread.
-   */
-  ConnectionPool(ConnectionPool parent, QueenTransport.Options options) {
-    host = parent.host;
-    port = parent.port;
-    tls = parent.tls;
-    this.options = options;
-    slots = new Semaphore(options.connectionsMax(), true);
-    owner = parent;
+    this.limits = limits;
+    slots = new Semaphore(limits.connectionsMax(), true);
+    owner = parent == null ? this : parent;
   }
 
   /** Requests so far that waited, whether they got a connection or not. */
@@ -96,7 +89,7 @@ final class ConnectionPool {
         }
         discard(kept);
       }
-      return connect(Math.min(timeoutMs, options.responseTimeoutMs()));
+      return connect(Math.min(timeoutMs, limits.responseTimeoutMs()));
     } catch (IOException | RuntimeException | Error e) {
       slots.release();
       throw e;
@@ -121,7 +114,7 @@ final class ConnectionPool {
   }
 
   private synchronized void watchMoreOften(long timeoutMs) {
-    timeoutMinMs = Math.min(timeoutMinMs, Math.min(timeoutMs, options.responseTimeoutMs()));
+    timeoutMinMs = Math.min(timeoutMinMs, Math.min(timeoutMs, limits.responseTimeoutMs()));
     LockSupport.unpark(watchdog);
   }
 
@@ -162,7 +155,7 @@ final class ConnectionPool {
         if (owner.isCrowded()) {
           connection.bind();
         }
-        connection.open(addresses.get(i), host, tls, options.withResponseTimeoutMs(timeoutMs));
+        connection.open(addresses.get(i), host, tls, limits.connectTimeoutMs(), timeoutMs);
         return connection;
       } catch (IOException | RuntimeException e) {
         discard(connection);
@@ -218,7 +211,7 @@ final class ConnectionPool {
   }
 
   private synchronized boolean keep(Connection connection) {
-    return !closed && idle.size() < options.idleConnectionsMax() && idle.add(connection);
+    return !closed && idle.size() < limits.idleConnectionsMax() && idle.add(connection);
   }
 
   private void discard(Connection connection) {

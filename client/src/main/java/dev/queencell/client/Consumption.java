@@ -103,7 +103,7 @@ public final class Consumption implements AutoCloseable {
         LOG.atLevel(failed.isFinal() ? Level.ERROR : Level.WARN)
             .setCause(e.getCause())
             .log("{}", e.getMessage());
-      } else if (!QueenException.isRateLimit(e)) { // The loop logs that once.
+      } else if (!Refusals.isRateLimit(e)) { // The loop logs that once.
         LOG.warn(
             "consuming queue {} failed: {}",
             queue,

@@ -65,7 +65,7 @@ public final class Cron {
   }
 
   private Cron with(String name, Object value) {
-    return new Cron(Documents.with(fields, name, value));
+    return new Cron(Json.with(fields, name, value));
   }
 
   Map<String, Object> fields() {

@@ -81,14 +81,13 @@ public final class EphemeralQueues {
       List<Message> messages,
       List<Acked> results,
       long dropped,
-      boolean deleted,
       List<Summary> queues,
       long pending) {}
 
-  private final Documents documents;
+  private final Requests requests;
 
-  EphemeralQueues(Documents documents) {
-    this.documents = documents;
+  EphemeralQueues(Requests requests) {
+    this.requests = requests;
   }
 
   /** Pushes to the partition {@code Default}, as {@link #push(String, String, List)} does. */
@@ -115,24 +114,24 @@ public final class EphemeralQueues {
     var sent = headers.isEmpty() ? null : headers;
     var messages =
         payloads.stream()
-            .map(payload -> Documents.with(Map.of("payload", payload), "headers", sent))
+            .map(payload -> Json.with(Map.of("payload", payload), "headers", sent))
             .toList();
     Map<String, Object> request = Map.of("queue", queue, "messages", messages);
-    return post("push", Documents.with(request, "partition", partition)).pushed();
+    return post("push", Json.with(request, "partition", partition)).pushed();
   }
 
   public List<Message> pop(Pop pop) {
     var query =
         "pop?queue=%s&partition=%s&group=%s&batch=%s&wait=%s&timeout=%s&autoAck=%s"
             .formatted(
-                PopRequest.encode(pop.queue()),
-                PopRequest.encode(pop.partition()),
-                PopRequest.encode(pop.group()),
+                Requests.encode(pop.queue()),
+                Requests.encode(pop.partition()),
+                Requests.encode(pop.group()),
                 pop.batch(),
                 pop.waitMs() > 0,
                 pop.waitMs(),
                 pop.acksItself());
-    return documents.call("GET", PATH + query, null, pop.waitMs(), Response.class).messages();
+    return requests.call("GET", PATH + query, null, pop.waitMs(), Response.class).messages();
   }
 
   /**
@@ -159,20 +158,20 @@ public final class EphemeralQueues {
 
   /** False when there was no such queue. */
   public boolean delete(String queue) {
-    return documents.delete(PATH + "queue/" + PopRequest.encode(queue), Response.class).deleted();
+    return requests.delete(PATH + "queue/" + Requests.encode(queue));
   }
 
   public List<Summary> list() {
-    return documents.get(PATH + "queues", Response.class).queues();
+    return requests.get(PATH + "queues", Response.class).queues();
   }
 
   /** The messages that a group has yet to complete; for an empty group, all that are kept. */
   public long depth(String queue, String group) {
-    var route = "queues/" + PopRequest.encode(queue) + "/depth?group=" + PopRequest.encode(group);
-    return documents.get(PATH + route, Response.class).pending();
+    var route = "queues/" + Requests.encode(queue) + "/depth?group=" + Requests.encode(group);
+    return requests.get(PATH + route, Response.class).pending();
   }
 
   private Response post(String route, Object request) {
-    return documents.post(PATH + route, request, Response.class);
+    return requests.post(PATH + route, request, Response.class);
   }
 }

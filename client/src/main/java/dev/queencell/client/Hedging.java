@@ -42,17 +42,13 @@ final class Hedging {
         try {
           return done.get();
         } catch (ExecutionException e) {
-          var failure =
-              e.getCause() instanceof RuntimeException thrown
-                  ? thrown
-                  : new IllegalStateException(e);
           if (original.state() == Future.State.FAILED
-              || !(failure instanceof QueenException known && AckRetries.mayPass(known))) {
-            throw failure;
+              || !(e.getCause() instanceof QueenException known && Refusals.isTemporary(known))) {
+            throw e.getCause() instanceof RuntimeException thrown
+                ? thrown
+                : new IllegalStateException(e);
           }
-          int seconds =
-              failure instanceof QueenStatusException refusal ? refusal.retryAfterSeconds() : 0;
-          waitMs = Math.max(0, seconds) * 1000L + PAUSE_MS;
+          waitMs = Refusals.retryAfterMs(known) + PAUSE_MS;
         }
       }
     } finally {

@@ -8,11 +8,10 @@ import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.security.cert.Certificate;
 import java.util.ArrayList;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Locale;
+import java.util.function.Supplier;
 import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
 import tools.jackson.core.JacksonException;
 
@@ -39,6 +38,8 @@ final class HttpTransport implements AutoCloseable {
   private static final byte[] LENGTH = JsonBytes.ascii("Content-Length: ");
   private static final byte[] LINE_END = JsonBytes.ascii("\r\n");
 
+  final Failures failures;
+  private final URI baseUrl;
   private final Headers ownHost;
 
   /** The path of the base URL, without a closing slash. */
@@ -70,64 +71,52 @@ final class HttpTransport implements AutoCloseable {
     }
   }
 
-  HttpTransport(URI baseUrl, QueenTransport.Options options, List<Certificate> trusted) {
-    this(baseUrl, options, isHttps(baseUrl) ? new JdkTls(trusted) : null);
+  /** Only an {@code https} URL gets its {@code tls}, which takes time to set up. */
+  HttpTransport(URI baseUrl, PoolLimits limits, Supplier<Tls> tls, Failures failures) {
+    this(baseUrl, limits, isHttps(baseUrl) ? tls.get() : null, failures, null);
   }
 
-  HttpTransport(URI baseUrl, QueenTransport.Options options, QueenTransport.Tls tls) {
-    var host = baseUrl.getHost();
-    ownHost = new Headers().with("Host", host + ":" + portOf(baseUrl));
+  private HttpTransport(
+      URI baseUrl, PoolLimits limits, Tls tls, Failures failures, ConnectionPool parent) {
+    int port = baseUrl.getPort() >= 0 ? baseUrl.getPort() : isHttps(baseUrl) ? 443 : 80;
+    this.baseUrl = baseUrl;
+    this.failures = failures;
+    ownHost = new Headers().with("Host", baseUrl.getHost() + ":" + port);
     prefix = baseUrl.getRawPath().replaceFirst("/+$", "");
-    pool = new ConnectionPool(host, portOf(baseUrl), isHttps(baseUrl) ? tls : null, options);
+    pool = new ConnectionPool(baseUrl.getHost(), port, tls, limits, parent);
   }
 
-  /**
-   * Connects to the server of {@code parent} with a pool of its own, which closes with the parent.
-   */
-  HttpTransport(HttpTransport parent, QueenTransport.Options options) {
-    ownHost = parent.ownHost;
-    prefix = parent.prefix;
-    pool = new ConnectionPool(parent.pool, options);
+  /** A transport to the same server with a separate pool, which closes with this one. */
+  HttpTransport isolated(PoolLimits limits) {
+    return new HttpTransport(baseUrl, limits, pool.tls, failures, pool);
   }
 
   private static boolean isHttps(URI url) {
     return "https".equals(url.getScheme());
   }
 
-  private static int portOf(URI url) {
-    if (url.getPort() >= 0) {
-      return url.getPort();
-    }
-    return isHttps(url) ? 443 : 80;
+  long responseTimeoutMs() {
+    return pool.limits.responseTimeoutMs();
   }
 
   /**
    * Sends a request and reads the whole response.
    *
    * @param body null sends none
-   * @throws QueenStatusException when the response has an error status
-   * @throws QueenTransportException when no complete response arrived
-   */
-  Response send(
-      String method, String path, Headers headers, byte[] body, int bodyLength, long timeoutMs) {
-    return send(method, path, headers, body, bodyLength, timeoutMs, null, () -> {});
-  }
-
-  /**
-   * The same for a request whose progress matters to others.
-   *
    * @param hangup may end the request early; null for none
    * @param whenSent runs once the body has been written, and is not read again
+   * @throws QueenStatusException when the response has an error status
+   * @throws QueenTransportException when no complete response arrived
    */
   Response send(
       String method,
       String path,
       Headers headers,
-      byte[] body,
-      int bodyLength,
+      JsonBytes body,
       long timeoutMs,
       Hangup hangup,
       Runnable whenSent) {
+    int bodyLength = body == null ? 0 : body.length();
     int joined = bodyLength <= JOINED_BODY_MAX_BYTES ? bodyLength : 0;
     var request = new JsonBytes(HEAD_BYTES + path.length() + headers.lines.length() + joined);
     writeLine(
@@ -144,7 +133,7 @@ final class HttpTransport implements AutoCloseable {
     if (body == null) {
       request.raw(LINE_END);
     } else {
-      request.raw(JSON).raw(LINE_END).raw(body, 0, joined);
+      request.raw(JSON).raw(LINE_END).raw(body.buffer(), 0, joined);
     }
     Response response;
     Connection connection = null;
@@ -160,7 +149,7 @@ final class HttpTransport implements AutoCloseable {
         pool.release(connection);
       }
     } catch (IOException e) {
-      throw new QueenTransportException(method + " " + path, failureOf(e), e, connection != null);
+      throw failures.unanswered().of(method + " " + path, failureOf(e), e, connection != null);
     }
     if (response.status() >= 300) {
       throw refusal(method + " " + path, response);
@@ -213,14 +202,14 @@ final class HttpTransport implements AutoCloseable {
   }
 
   /** Turns an error response into its exception, with the body's {@code error} and code. */
-  private static QueenStatusException refusal(String request, Response response) {
+  private QueenStatusException refusal(String request, Response response) {
     var code = "";
     var reason = "";
     var error = "";
     var differingOptions = new ArrayList<String>();
     boolean isJson = false;
     try {
-      var node = Json.MAPPER.readTree(response.body());
+      var node = Json.tree(response.body());
       isJson = node.isObject();
       code = node.path("code").asString("").toLowerCase(Locale.ROOT);
       reason = node.path("reason").asString("");
@@ -237,14 +226,16 @@ final class HttpTransport implements AutoCloseable {
     if (error.length() > ERROR_TEXT_MAX) {
       error = error.substring(0, ERROR_TEXT_MAX) + "…";
     }
-    return new QueenStatusException(
-        request,
-        response.status(),
-        code,
-        reason,
-        error,
-        response.retryAfterSeconds(),
-        differingOptions);
+    return failures
+        .refused()
+        .of(
+            request,
+            response.status(),
+            code,
+            reason,
+            error,
+            response.retryAfterSeconds(),
+            differingOptions);
   }
 
   /** Requests so far that waited for a connection. */

@@ -17,7 +17,7 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /** A transport's default TLS, in which the JDK verifies the server's certificate and name. */
-final class JdkTls implements QueenTransport.Tls {
+final class JdkTls implements Tls {
   private final SSLSocketFactory sockets;
 
   /** Trusts these certificates, or the JDK's authorities if there are none. */
@@ -55,7 +55,7 @@ final class JdkTls implements QueenTransport.Tls {
       }
       var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       factory.init(store);
-      this.trusted = trusted;
+      this.trusted = List.copyOf(trusted);
       jdk = (X509ExtendedTrustManager) factory.getTrustManagers()[0];
     }
 

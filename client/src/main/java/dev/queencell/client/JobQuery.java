@@ -55,12 +55,12 @@ public final class JobQuery {
     add(query, "consumerGroup", group);
     add(query, "sentAt", sentAt);
     return "/api/v1/jobs/%s/%s%s"
-        .formatted(PopRequest.encode(queue), PopRequest.encode(transactionId), query);
+        .formatted(Requests.encode(queue), Requests.encode(transactionId), query);
   }
 
   private static void add(StringJoiner query, String name, @Nullable Object value) {
     if (value != null) {
-      query.add(name + "=" + PopRequest.encode(value.toString()));
+      query.add(name + "=" + Requests.encode(value.toString()));
     }
   }
 }

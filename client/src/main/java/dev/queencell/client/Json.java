@@ -1,32 +1,53 @@
 package dev.queencell.client;
 
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
 
-/** The JSON of requests and responses. Payloads have {@linkplain Payloads their own mapper}. */
+/**
+ * Maps requests and responses from and to maps and records. A {@code byte[]} in them is the text of
+ * one JSON value, which is sent and received byte for byte. Payloads have {@linkplain Payloads
+ * their own mapper}.
+ */
 final class Json {
-  static final JsonMapper MAPPER = builder().build();
+  private static final String BODY = "body";
+
+  static final JsonMapper MAPPER =
+      JsonMapper.builder()
+          // A response leaves out a number or a flag that has its default.
+          .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+          .addModule(
+              new SimpleModule()
+                  .addSerializer(byte[].class, new RawOut())
+                  .addDeserializer(byte[].class, new RawIn()))
+          .build();
 
   private Json() {}
 
-  /** A response leaves out a number or a flag that has its default. */
-  static JsonMapper.Builder builder() {
-    return JsonMapper.builder().disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+  static JsonNode tree(byte[] json) {
+    return MAPPER.readTree(json);
   }
 
-  /** Parses a response as a tree; invalid JSON is a {@link BadResponse} to the named request. */
-  static JsonNode tree(String request, byte[] response) {
-    try {
-      return MAPPER.readTree(response);
-    } catch (JacksonException e) {
-      throw badResponse(request, e);
-    }
+  static <T> T read(byte[] json, Class<T> type) {
+    return MAPPER.readerFor(type).withAttribute(BODY, json).readValue(json);
   }
 
-  static RuntimeException badResponse(String request, JacksonException e) {
-    return BadResponse.of(request, e.getOriginalMessage());
+  /** The exception for a response that does not have the documented format. */
+  static JacksonException malformed(String what) {
+    return new StreamReadException(what);
   }
 
   static byte[] bytes(Object value) {
@@ -34,6 +55,41 @@ final class Json {
       return MAPPER.writeValueAsBytes(value);
     } catch (JacksonException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
+    }
+  }
+
+  /** The fields with one more; null leaves that field out. */
+  static Map<String, Object> with(Map<String, Object> fields, String name, Object value) {
+    var changed = new LinkedHashMap<>(fields);
+    changed.compute(name, (key, before) -> value);
+    return changed;
+  }
+
+  private static final class RawOut extends ValueSerializer<byte[]> {
+    @Override
+    public void serialize(byte[] value, JsonGenerator out, SerializationContext context) {
+      out.writeRawValue(new String(value, StandardCharsets.UTF_8));
+    }
+  }
+
+  private static final class RawIn extends ValueDeserializer<byte[]> {
+    @Override
+    public byte[] deserialize(JsonParser parser, DeserializationContext context) {
+      int start = (int) parser.currentTokenLocation().getByteOffset();
+      parser.skipChildren();
+      parser.finishToken();
+      int end = (int) parser.currentLocation().getByteOffset();
+      return Arrays.copyOfRange((byte[]) context.getAttribute(BODY), start, end);
+    }
+
+    @Override
+    public byte[] getNullValue(DeserializationContext context) {
+      return JsonBytes.ascii("null");
+    }
+
+    @Override
+    public Object getAbsentValue(DeserializationContext context) {
+      return null;
     }
   }
 }

@@ -17,6 +17,12 @@ final class JsonBytes {
     buffer = new byte[capacityBytes];
   }
 
+  /** Wraps a finished document. */
+  JsonBytes(byte[] document) {
+    buffer = document;
+    length = document.length;
+  }
+
   byte[] buffer() {
     return buffer;
   }

@@ -3,15 +3,14 @@ package dev.queencell.client;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import tools.jackson.core.JacksonException;
 
 /**
  * A minimal scanner that skips over JSON text: each method takes a position and returns a later
  * one. It follows only strings and nesting, so numbers and literals are not validated. A step
  * beyond the text's end throws {@link IndexOutOfBoundsException}.
- *
- * @param request the request that a {@link BadResponse} names when the text is malformed
  */
-record JsonText(String request, byte[] bytes) {
+record JsonText(byte[] bytes) {
   private static final VarHandle WORDS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
   private static final long ONES = 0x0101010101010101L;
@@ -25,7 +24,7 @@ record JsonText(String request, byte[] bytes) {
         at++;
       }
       return at == bytes.length;
-    } catch (QueenTransportException | IndexOutOfBoundsException e) {
+    } catch (JacksonException | IndexOutOfBoundsException e) {
       return false;
     }
   }
@@ -50,7 +49,7 @@ record JsonText(String request, byte[] bytes) {
   private int find(char wanted, int from) {
     int at = afterSpace(from);
     if (bytes[at] != wanted) {
-      throw BadResponse.of(request, "expected '" + wanted + "' at byte " + at);
+      throw Json.malformed("expected '" + wanted + "' at byte " + at);
     }
     return at;
   }
@@ -68,7 +67,7 @@ record JsonText(String request, byte[] bytes) {
       at++;
     }
     if (at == start) {
-      throw BadResponse.of(request, "expected a value at byte " + at);
+      throw Json.malformed("expected a value at byte " + at);
     }
     return at;
   }

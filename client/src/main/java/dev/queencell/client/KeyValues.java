@@ -68,16 +68,16 @@ public final class KeyValues {
         return new Outcome(List.of(), Optional.of(new Lost(failedIndex - first, result)));
       }
       if (results == null || results.size() < first + count) {
-        throw BadResponse.of(PATH, "expected a result for each operation");
+        throw Json.malformed("expected a result for each operation");
       }
       return new Outcome(results.subList(first, first + count), Optional.empty());
     }
   }
 
-  private final Documents documents;
+  private final Requests requests;
 
-  KeyValues(Documents documents) {
-    this.documents = documents;
+  KeyValues(Requests requests) {
+    this.requests = requests;
   }
 
   public Result apply(KvOperation operation) {
@@ -88,6 +88,7 @@ public final class KeyValues {
   /** Applies up to 256 operations in one commit; each names another key. */
   public Outcome apply(List<KvOperation> operations) {
     var request = Map.of("operations", operations.stream().map(KvOperation::fields).toList());
-    return documents.post(PATH, request, Response.class).outcome(0, operations.size());
+    return requests.post(
+        PATH, request, body -> Json.read(body, Response.class).outcome(0, operations.size()));
   }
 }

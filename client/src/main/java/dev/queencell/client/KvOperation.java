@@ -96,7 +96,7 @@ public final class KvOperation {
   }
 
   private KvOperation with(String name, Object value) {
-    return new KvOperation(Documents.with(fields, name, value));
+    return new KvOperation(Json.with(fields, name, value));
   }
 
   Map<String, Object> fields() {

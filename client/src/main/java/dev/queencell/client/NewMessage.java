@@ -95,7 +95,7 @@ public final class NewMessage {
     } catch (IOException e) {
       throw new IllegalArgumentException("the payload can't be encoded: " + e.getMessage(), e);
     }
-    if (!new JsonText("send", payload).isOneValue()) {
+    if (!new JsonText(payload).isOneValue()) {
       throw new IllegalArgumentException("the payload is not one JSON value");
     }
     return payload;

@@ -81,10 +81,10 @@ public final class OffsetReads {
 
   private record ChangedResponse(Instant safeTime, List<Changed> entries) {}
 
-  private final Documents documents;
+  private final Requests requests;
 
-  OffsetReads(Documents documents) {
-    this.documents = documents;
+  OffsetReads(Requests requests) {
+    this.requests = requests;
   }
 
   /**
@@ -92,7 +92,7 @@ public final class OffsetReads {
    */
   public List<Fetched> fetch(List<From> places, long waitMs) {
     var request = Map.of("entries", places, "maxWaitMs", waitMs);
-    return documents.call("POST", "/api/v1/fetch", request, waitMs, FetchResponse.class).entries();
+    return requests.call("POST", "/api/v1/fetch", request, waitMs, FetchResponse.class).entries();
   }
 
   /**
@@ -102,10 +102,9 @@ public final class OffsetReads {
    * @param after {@code next} of the page before; null for the first page
    */
   public Changed changed(String queue, @Nullable Instant since, @Nullable String after) {
-    var entry =
-        Documents.with(Documents.with(Map.of("queue", queue), "since", since), "after", after);
+    var entry = Json.with(Json.with(Map.of("queue", queue), "since", since), "after", after);
     var response =
-        documents.post(
+        requests.post(
             "/api/v1/partitions/changed", Map.of("entries", List.of(entry)), ChangedResponse.class);
     var page = response.entries().getFirst();
     return new Changed(response.safeTime(), page.partitions(), page.next(), page.error());

@@ -33,9 +33,10 @@ final class OverdueCalls {
   /** One for each call beyond {@code maxOverdue}, with the signal that lets the thread go on. */
   private final Map<Thread, CompletableFuture<Void>> heldThreads = new HashMap<>();
 
-  private final CompletableFuture<Void> stop = new CompletableFuture<>();
+  private final CompletableFuture<Void> stop;
 
-  OverdueCalls(int maxOverdue) {
+  OverdueCalls(int maxOverdue, CompletableFuture<Void> stop) {
+    this.stop = stop;
     this.maxOverdue = maxOverdue;
   }
 
@@ -113,10 +114,5 @@ final class OverdueCalls {
         "all %d handlers of queue %s hang beyond their time limit; no job can start"
             .formatted(calls.size(), calls.getFirst().queue);
     return Optional.of(new IllegalStateException(text));
-  }
-
-  /** Ends all waits. */
-  void stop() {
-    stop.complete(null);
   }
 }

@@ -16,13 +16,12 @@ final class Poller {
   private final WorkerParts worker;
   private final Lanes lanes;
   private final Hangup hangup = new Hangup();
-  private final Backoff backoff;
+  private int failuresInARow;
   private long poppedNanos = System.nanoTime();
 
   Poller(WorkerParts worker, Lanes lanes) {
     this.worker = worker;
     this.lanes = lanes;
-    this.backoff = new Backoff(worker.stopped);
   }
 
   /** Pops until the worker stops. */
@@ -34,7 +33,7 @@ final class Poller {
         long sentNanos = System.nanoTime();
         popped = send(pop);
         poppedNanos = System.nanoTime();
-        backoff.reset();
+        failuresInARow = 0;
         if (popped.isUndeclaredSpan()) {
           worker.warnOfSpan();
         }
@@ -42,7 +41,7 @@ final class Poller {
       } catch (RuntimeException | Error e) {
         if (!worker.isStopped()) {
           worker.report(e);
-          backoff.await();
+          worker.pause(Backoff.ofWorkerMs(++failuresInARow));
         }
       } finally {
         worker.scheduler.popped(pop, popped, brought);
@@ -57,10 +56,11 @@ final class Poller {
   }
 
   private PopRequest nextPop() {
-    long pauseMs = worker.withinLease(Math.min(PAUSE_MS_MAX, worker.client.pace.shortfallMs()));
+    long pauseMs =
+        worker.withinLease(Math.min(PAUSE_MS_MAX, worker.client.requests.pace().shortfallMs()));
     if (pauseMs > 0) {
       long sinceMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - poppedNanos);
-      Backoff.pause(worker.stopped, pauseMs - sinceMs);
+      worker.pause(pauseMs - sinceMs);
     }
     return worker.scheduler.nextPop();
   }

@@ -1,8 +1,5 @@
 package dev.queencell.client;
 
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
-
 /**
  * A request to pop (receive) messages, in one of three forms: from a queue ({@link #fromQueue}),
  * from one partition ({@link #fromPartition}) or from whatever queues match a namespace and task
@@ -31,13 +28,16 @@ public final class PopRequest {
 
   /** Any partitions of one queue, as the broker chooses. */
   public static PopRequest fromQueue(String queue) {
-    return new PopRequest(ROOT + "/queue/" + encode(queue), queue, "", 0);
+    return new PopRequest(ROOT + "/queue/" + Requests.encode(queue), queue, "", 0);
   }
 
   /** Exactly one partition. */
   public static PopRequest fromPartition(String queue, String partition) {
     return new PopRequest(
-        ROOT + "/queue/" + encode(queue) + "/partition/" + encode(partition), queue, "", 0);
+        ROOT + "/queue/" + Requests.encode(queue) + "/partition/" + Requests.encode(partition),
+        queue,
+        "",
+        0);
   }
 
   /** All queues with this namespace and task; one of the two may be empty, meaning any. */
@@ -180,11 +180,7 @@ public final class PopRequest {
 
   private PopRequest with(String name, String value) {
     var separator = target.contains("?") ? "&" : "?";
-    return new PopRequest(target + separator + name + "=" + encode(value), queue, group, waitMs);
-  }
-
-  /** Percent-encodes for a path segment and for a query value alike. */
-  static String encode(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+    return new PopRequest(
+        target + separator + name + "=" + Requests.encode(value), queue, group, waitMs);
   }
 }

@@ -35,7 +35,7 @@ public final class PopResult {
   }
 
   static PopResult parse(byte[] body, PopOrigin origin) {
-    return new PopResult(new Rows("pop", body, PoppedMessage.COLUMNS, FIELDS), origin);
+    return new PopResult(new Rows(body, PoppedMessage.COLUMNS, FIELDS), origin);
   }
 
   /**

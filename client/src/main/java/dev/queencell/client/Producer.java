@@ -219,7 +219,7 @@ public final class Producer implements AutoCloseable {
               .formatted(message.sizeBytes, bufferBytes));
     }
     // An open quote or bracket would reach into the next message; the server checks the rest.
-    if (!new JsonText("send", message.payload).isOneValue()) {
+    if (!new JsonText(message.payload).isOneValue()) {
       throw new IllegalArgumentException("the payload is not one JSON value");
     }
     outbox.add(key, message);

@@ -28,12 +28,12 @@ public final class PushResult {
   }
 
   static PushResult parse(byte[] body, int expected) {
-    var rows = new Rows("push", body, Rows.Shape.ARRAY, STATUS);
+    var rows = new Rows(body, Rows.Shape.ARRAY, STATUS);
     if (rows.size() > expected) {
-      throw BadResponse.of("push", "more rows than the " + expected + " items sent");
+      throw Json.malformed("more rows than the " + expected + " items sent");
     }
     if (rows.size() < expected) {
-      throw BadResponse.of("push", "%d rows for %d items".formatted(rows.size(), expected));
+      throw Json.malformed("%d rows for %d items".formatted(rows.size(), expected));
     }
     var statuses = new PushStatus[expected];
     for (int i = 0; i < expected; i++) {
@@ -57,8 +57,7 @@ public final class PushResult {
 
   /** All rows with their ids. */
   public List<Item> items() {
-    var ids =
-        new Rows("push", body, Rows.Shape.ARRAY, Rows.columns("message_id", "transaction_id"));
+    var ids = new Rows(body, Rows.Shape.ARRAY, Rows.columns("message_id", "transaction_id"));
     var items = new ArrayList<Item>(size());
     for (int i = 0; i < size(); i++) {
       items.add(new Item(ids.string(i, 0), ids.string(i, 1), statuses[i]));
@@ -77,7 +76,7 @@ public final class PushResult {
   }
 
   List<Failure> errors() {
-    var rows = new Rows("push", body, Rows.Shape.ARRAY, Rows.columns("code", "error"));
+    var rows = new Rows(body, Rows.Shape.ARRAY, Rows.columns("code", "error"));
     var errors = new ArrayList<Failure>(size());
     for (int i = 0; i < size(); i++) {
       errors.add(new Failure(rows.string(i, 0), rows.string(i, 1)));

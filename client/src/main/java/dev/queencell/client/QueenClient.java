@@ -3,14 +3,13 @@ package dev.queencell.client;
 import java.lang.reflect.Type;
 import java.net.URI;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,19 +27,13 @@ import tools.jackson.databind.JsonNode;
  * SendException}. {@link QueenClientException} catches them all.
  */
 public final class QueenClient implements Sender, JobStates {
-  /** A long poll's HTTP timeout is its wait plus this margin. */
-  static final long POP_MARGIN_MS = 5_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(QueenClient.class);
   private static final String PUSH = "/api/v1/push";
-  private static final String TRANSACTION = "/api/v1/transaction";
   private static final String ACK = "/api/v1/ack";
   private static final String ACK_BATCH = "/api/v1/ack/batch";
   private static final String REPLAY = "/api/v1/dlq/replay";
   private static final String QUEUES = "/api/v1/resources/queues";
-
-  /** Stands for the queue in the observation of a batch, which may name many. */
-  private static final String ANY_QUEUES = "(batch)";
 
   /** One push at a time, so that the sends that come meanwhile share the next. */
   private static final ProducerOptions TIMED_SENDS =
@@ -48,16 +41,9 @@ public final class QueenClient implements Sender, JobStates {
 
   private static final RetryOn429 PATIENT = new RetryOn429(10);
 
-  final RatePace pace;
-  final Warnings warnings;
   final Completions completions;
-  private final HttpTransport http;
-  private final long timeoutMs;
-  private final Caller caller;
-  private final RetryOn429 retry;
-  private final HttpTransport.Headers headers;
-  private final Instrumentation instrumentation;
-  private final Function<Type, Codec<Object>> codecs;
+  final Requests requests;
+  private final ClientContext context;
 
   /** Made by the first send. */
   private Producer timedSends;
@@ -66,32 +52,15 @@ public final class QueenClient implements Sender, JobStates {
     QueenClientException.initialiseSubclasses(QueenClientException.class);
   }
 
-  QueenClient(HttpTransport http, long timeoutMs, Caller caller, RetryOn429 retry) {
-    this(http, timeoutMs, caller, retry, Instrumentation.NONE, Codec::json);
+  QueenClient(Requests requests) {
+    this(requests, Instrumentation.NONE, Codec::json);
   }
 
   private QueenClient(
-      HttpTransport http,
-      long timeoutMs,
-      Caller caller,
-      RetryOn429 retry,
-      Instrumentation instrumentation,
-      Function<Type, Codec<Object>> codecs) {
-    this.codecs = codecs;
-    this.instrumentation = instrumentation;
-    this.http = http;
-    this.warnings = http.warnings;
-    this.pace = new RatePace(warnings);
-    this.completions =
-        new Completions(body -> sendWatched(TRANSACTION, body, body.length), pace, codecs);
-    this.timeoutMs = timeoutMs;
-    this.caller = caller;
-    this.retry = retry;
-    this.headers =
-        new HttpTransport.Headers()
-            .with("Host", caller.host())
-            .with("Authorization", caller.apiKey().isEmpty() ? "" : "Bearer " + caller.apiKey())
-            .with("x-queen-tenant", caller.tenant());
+      Requests requests, Instrumentation instrumentation, Function<Type, Codec<Object>> codecs) {
+    this.requests = requests;
+    context = new ClientContext(requests, instrumentation, codecs);
+    completions = new Completions(context);
   }
 
   /**
@@ -127,7 +96,8 @@ public final class QueenClient implements Sender, JobStates {
 
   /** The same client with retries of 429. */
   public QueenClient retrying(RetryOn429 policy) {
-    return new QueenClient(http, timeoutMs, caller, policy, instrumentation, codecs);
+    return new QueenClient(
+        requests.retrying(policy.attemptsMax()), context.instrumentation(), context.codecs());
   }
 
   /**
@@ -136,16 +106,16 @@ public final class QueenClient implements Sender, JobStates {
    * read the jobs of {@link #work} and {@link #drain}.
    */
   public QueenClient withCodecs(Function<Type, Codec<Object>> byType) {
-    return new QueenClient(http, timeoutMs, caller, retry, instrumentation, byType);
+    return new QueenClient(requests, context.instrumentation(), byType);
   }
 
   @SuppressWarnings("unchecked") // the codec of a type returns values of that type
   private <T> Codec<T> codecOf(Class<T> type) {
-    return (Codec<T>) codecs.apply(type);
+    return (Codec<T>) context.codecs().apply(type);
   }
 
   QueenClient instrumented(Instrumentation watcher) {
-    return new QueenClient(http, timeoutMs, caller, retry, watcher, codecs);
+    return new QueenClient(requests, watcher, context.codecs());
   }
 
   /**
@@ -190,7 +160,7 @@ public final class QueenClient implements Sender, JobStates {
 
   @Override
   public NewMessage traced(NewMessage message) {
-    return watched(message.queue, message::headers);
+    return context.observed(message.queue, message::headers);
   }
 
   /**
@@ -199,8 +169,8 @@ public final class QueenClient implements Sender, JobStates {
   @Override
   public List<Future<Receipt>> offer(List<NewMessage> messages, Duration timeout) {
     // Near the rate limit, this leaves requests to workers, and the outbox's next batch grows.
-    pause(Math.min(Producer.PACE_MS_MAX, pace.shortfallMs()));
-    var ready = messages.stream().map(each -> each.encoded(codecs).identified()).toList();
+    requests.pause(Math.min(Producer.PACE_MS_MAX, requests.pace().shortfallMs()));
+    var ready = messages.stream().map(each -> each.encoded(context.codecs()).identified()).toList();
     return Offer.push(this::pushOnce, ready, timeout);
   }
 
@@ -252,10 +222,9 @@ public final class QueenClient implements Sender, JobStates {
 
   private Receipt sendAndWait(NewMessage message, Duration timeout, boolean isDefault) {
     long waitMs = TimeUnit.MILLISECONDS.convert(timeout);
-    return watched(
+    return context.observed(
         message.queue,
-        context ->
-            timedSends().sendAndWait(message.identified().headers(context), waitMs, isDefault));
+        trace -> timedSends().sendAndWait(message.identified().headers(trace), waitMs, isDefault));
   }
 
   /** The push requests that this client's single sends have shared so far, retries included. */
@@ -267,7 +236,12 @@ public final class QueenClient implements Sender, JobStates {
     if (timedSends == null) {
       timedSends =
           new Producer(
-              this::pushOnce, pace::shortfallMs, TIMED_SENDS, false, Instrumentation.NONE, codecs);
+              this::pushOnce,
+              requests.pace()::shortfallMs,
+              TIMED_SENDS,
+              false,
+              Instrumentation.NONE,
+              context.codecs());
     }
     return timedSends;
   }
@@ -275,25 +249,17 @@ public final class QueenClient implements Sender, JobStates {
   /** A producer's request; the producer decides about retries. */
   private PushResult pushOnce(PushBatch batch, long silenceMsMax, boolean needsNewConnection) {
     if (needsNewConnection) {
-      http.discardIdleConnections();
+      requests.http().discardIdleConnections();
     }
-    long silenceMs = Math.min(timeoutMs, silenceMsMax);
-    Function<JsonBytes, byte[]> post =
-        body ->
-            noted(http.send("POST", PUSH, headers, body.buffer(), body.length(), silenceMs)).body();
+    Function<byte[], PushResult> parser = json -> PushResult.parse(json, batch.size());
     try {
-      return PushResult.parse(batch.send(post), batch.size());
+      return batch.send(body -> requests.postOnce(PUSH, body, silenceMsMax, () -> {}, parser));
     } catch (QueenException e) {
-      if (QueenException.isRateLimit(e)) {
-        warnings.rateLimited();
+      if (Refusals.isRateLimit(e)) {
+        requests.warnings().rateLimited();
       }
       throw e;
     }
-  }
-
-  private Connection.Response noted(Connection.Response response) {
-    pace.note(response.rate());
-    return response;
   }
 
   /**
@@ -302,9 +268,9 @@ public final class QueenClient implements Sender, JobStates {
    * @return a status per item, in the batch's order
    */
   public PushResult push(PushBatch batch) {
-    batch.encode(codecs);
-    return PushResult.parse(
-        batch.send(body -> sendWatched(PUSH, body.buffer(), body.length())), batch.size());
+    batch.encode(context.codecs());
+    return batch.send(
+        body -> context.postBatch(PUSH, body, json -> PushResult.parse(json, batch.size())));
   }
 
   /**
@@ -316,41 +282,37 @@ public final class QueenClient implements Sender, JobStates {
    */
   public PushResult push(PushBatch batch, Consumer<PushBatch> reuse) {
     Runnable free = () -> reuse.accept(batch.clear());
-    if (retry.attemptsMax() > 1) {
+    if (requests.attemptsMax() > 1) {
       var result = push(batch);
       free.run();
       return result;
     }
-    batch.encode(codecs);
+    batch.encode(context.codecs());
     int size = batch.size();
-    var body = batch.closed();
-    var response =
-        watched(
-            ANY_QUEUES,
-            context ->
-                http.send(
-                    "POST",
-                    PUSH,
-                    traced(context),
-                    body.buffer(),
-                    body.length(),
-                    timeoutMs,
-                    null,
-                    free));
-    return PushResult.parse(noted(response).body(), size);
+    Function<byte[], PushResult> parser = json -> PushResult.parse(json, size);
+    return context.observed(
+        ClientContext.ANY_QUEUES,
+        trace ->
+            requests.traced(trace).postOnce(PUSH, batch.closed(), Long.MAX_VALUE, free, parser));
   }
 
   /**
    * Starts a producer, whose {@code send} gathers single messages. Close it before the transport.
    */
   public Producer producer(ProducerOptions options) {
-    return new Producer(this::pushOnce, () -> 0, options, false, instrumentation, codecs);
+    return new Producer(
+        this::pushOnce, () -> 0, options, false, context.instrumentation(), context.codecs());
   }
 
   /** The same with the default options, whose delivery timeout restarts at each stored message. */
   public Producer producer() {
     return new Producer(
-        this::pushOnce, () -> 0, ProducerOptions.DEFAULTS, true, instrumentation, codecs);
+        this::pushOnce,
+        () -> 0,
+        ProducerOptions.DEFAULTS,
+        true,
+        context.instrumentation(),
+        context.codecs());
   }
 
   /** Pops messages; the result is empty if none is due. */
@@ -359,16 +321,19 @@ public final class QueenClient implements Sender, JobStates {
   }
 
   PopResult pop(PopRequest request, Hangup hangup) {
-    var response =
-        call("GET", request.target(), headers, null, 0, timeoutMs(request.waitMs()), hangup);
-    return response.status() == 204
-        ? PopResult.EMPTY
-        : PopResult.parse(response.body(), request.origin());
+    return requests.send(
+        "GET",
+        request.target(),
+        null,
+        request.waitMs(),
+        hangup,
+        json -> PopResult.parse(json, request.origin()));
   }
 
   /** Acks a batch. Refusals of single acks are in the result, not thrown. */
   public AckResult ack(AckBatch batch) {
-    return AckResult.parse(send(ACK_BATCH, batch), batch.size());
+    return batch.send(
+        body -> requests.post(ACK_BATCH, body, json -> AckResult.parse(json, batch.size())));
   }
 
   /**
@@ -390,12 +355,10 @@ public final class QueenClient implements Sender, JobStates {
     if (acks.size() == 0 || acks.sizeBytes() > bytesMax || !next.carriesAcks()) {
       return new AckAndPopResult(ack(acks), false, PopResult.EMPTY, AckAndPopResult.NOT_SENT);
     }
-    long waitMs = timeoutMs(next.waitMs());
-    Function<JsonBytes, byte[]> post =
-        body ->
-            call("POST", next.target(), headers, body.buffer(), body.length(), waitMs, hangup)
-                .body();
-    return AckAndPopResult.parse(acks.send(post), acks.size(), next.origin());
+    Function<byte[], AckAndPopResult> parser =
+        json -> AckAndPopResult.parse(json, acks.size(), next.origin());
+    return acks.send(
+        body -> requests.send("POST", next.target(), body, next.waitMs(), hangup, parser));
   }
 
   /** Acks one message, for the consumer group that has popped it. A refusal is in the result. */
@@ -422,8 +385,7 @@ public final class QueenClient implements Sender, JobStates {
       json.raw(JsonBytes.ascii(",\"consumerGroup\":")).string(group);
     }
     json.raw('}');
-    var response = call("POST", ACK, json.buffer(), json.length(), timeoutMs);
-    var result = AckResult.parse(response.body(), 1);
+    var result = requests.post(ACK, json, response -> AckResult.parse(response, 1));
     if (status == AckStatus.COMPLETED && result.allSucceeded()) {
       message.noteCompleted();
     }
@@ -432,49 +394,46 @@ public final class QueenClient implements Sender, JobStates {
 
   /** Acks and pushes, all or nothing. A rollback is in the result, not thrown. */
   public TransactionResult transaction(TransactionBatch batch) {
-    batch.encode(codecs);
+    batch.encode(context.codecs());
     var result =
-        TransactionResult.parse(
-            batch.send(body -> sendWatched(TRANSACTION, body.buffer(), body.length())));
+        batch.send(
+            body -> context.postBatch(TransactionBatch.PATH, body, TransactionResult::parse));
     batch.ended(result);
     return result;
   }
 
   /** The same with operations on state and timers, in the same commit. The batch may be empty. */
   public Riders.Result transaction(TransactionBatch batch, Riders riders) {
-    batch.encode(codecs);
-    var response =
-        batch.send(body -> {
-          var whole = riders.addTo(body);
-          return sendWatched(TRANSACTION, whole, whole.length);
-        });
-    var result = riders.parse(response, batch.size());
+    batch.encode(context.codecs());
+    var body = batch.send(riders::addTo);
+    var result =
+        context.postBatch(TransactionBatch.PATH, body, json -> riders.parse(json, batch.size()));
     batch.ended(result.transaction());
     return result;
   }
 
   public KeyValues kv() {
-    return new KeyValues(new Documents(this::request));
+    return new KeyValues(requests);
   }
 
   public Timers timers() {
-    return new Timers(new Documents(this::request), warnings, post -> watched(ANY_QUEUES, post));
+    return new Timers(context);
   }
 
   public Targets targets() {
-    return new Targets(new Documents(this::request));
+    return new Targets(requests);
   }
 
   public OffsetReads offsets() {
-    return new OffsetReads(new Documents(this::request));
+    return new OffsetReads(requests);
   }
 
   public EphemeralQueues ephemeral() {
-    return new EphemeralQueues(new Documents(this::request));
+    return new EphemeralQueues(requests);
   }
 
   public Streams streams() {
-    return new Streams(new Documents(this::request));
+    return new Streams(requests);
   }
 
   /**
@@ -484,8 +443,8 @@ public final class QueenClient implements Sender, JobStates {
    *     when the lease is gone
    */
   public int extendLease(String leaseId, int seconds) {
-    var path = "/api/v1/lease/" + PopRequest.encode(leaseId) + "/extend";
-    return document("POST", path, Map.of("seconds", seconds)).path("renewed").asInt(0);
+    var path = "/api/v1/lease/" + Requests.encode(leaseId) + "/extend";
+    return requests.post(path, Map.of("seconds", seconds), Json::tree).path("renewed").asInt(0);
   }
 
   /**
@@ -499,15 +458,17 @@ public final class QueenClient implements Sender, JobStates {
     var request = Map.of("queue", queue, "options", options.values());
     JsonNode response;
     try {
-      response = document("POST", "/api/v1/configure", request);
+      response = requests.post("/api/v1/configure", request, Json::tree);
     } catch (QueenStatusException e) {
       var differing = e.differingOptions();
       if (differing.isEmpty() || differing.stream().anyMatch(QueueOptions.ESSENTIAL::contains)) {
         throw e;
       }
-      warnings.once(
-          "queue %s keeps its options, because changing %s needs the scope admin"
-              .formatted(queue, String.join(", ", differing)));
+      requests
+          .warnings()
+          .once(
+              "queue %s keeps its options, because changing %s needs the scope admin"
+                  .formatted(queue, String.join(", ", differing)));
       return;
     }
     if (response.has("warning")) {
@@ -515,30 +476,25 @@ public final class QueenClient implements Sender, JobStates {
     }
     var ignored = response.path("ignoredOptions");
     if (!ignored.isEmpty()) {
-      warnings.options(queue, ignored.toString());
+      requests.warnings().options(queue, ignored.toString());
     }
   }
 
   /** Every queue of the caller. */
   public List<QueueInfo> queues() {
-    var found = new ArrayList<QueueInfo>();
-    for (var node : document("GET", QUEUES, null).path("queues")) {
-      found.add(QueueInfo.of(node));
-    }
-    return found;
+    var queues = requests.get(QUEUES, JsonNode.class).path("queues");
+    return queues.valueStream().map(QueueInfo::of).collect(Collectors.toList());
   }
 
   /** One queue; a missing one is a {@link QueenStatusException} with status 404. */
   public QueueInfo queue(String name) {
-    return QueueInfo.of(
-        document("GET", QUEUES + "/" + PopRequest.encode(name) + "?partitionLimit=1", null));
+    var path = QUEUES + "/" + Requests.encode(name) + "?partitionLimit=1";
+    return QueueInfo.of(requests.get(path, JsonNode.class));
   }
 
   /** Deletes a queue with everything under it; false when there was none. */
   public boolean deleteQueue(String name) {
-    return document("DELETE", QUEUES + "/" + PopRequest.encode(name), null)
-        .path("deleted")
-        .asBoolean(false);
+    return requests.delete(QUEUES + "/" + Requests.encode(name));
   }
 
   /**
@@ -557,7 +513,7 @@ public final class QueenClient implements Sender, JobStates {
   }
 
   private long purge(Map<String, String> what) {
-    return document("POST", "/api/v1/purge", what).path("deleted").asLong(0);
+    return requests.post("/api/v1/purge", what, Json::tree).path("deleted").asLong(0);
   }
 
   /**
@@ -567,20 +523,14 @@ public final class QueenClient implements Sender, JobStates {
    * @param group empty selects the slowest group
    */
   public QueueDepth depth(String queue, String group) {
-    var path = QUEUES + "/" + PopRequest.encode(queue) + "/depth";
-    var node =
-        document("GET", group.isEmpty() ? path : path + "?group=" + PopRequest.encode(group), null);
-    var byPartition = new HashMap<String, Long>();
-    for (var row : node.path("partitions")) {
-      byPartition.put(row.path("partition").asString(""), row.path("pending").asLong(0));
-    }
-    return new QueueDepth(
-        node.path("pending").asLong(0), node.path("processing").asLong(0), byPartition);
+    var query = group.isEmpty() ? "" : "?group=" + Requests.encode(group);
+    var path = QUEUES + "/" + Requests.encode(queue) + "/depth" + query;
+    return QueueDepth.of(requests.get(path, JsonNode.class));
   }
 
   @Override
   public JobState job(JobQuery query) {
-    return new Documents(this::request).get(query.path(), JobState.Response.class).toState();
+    return requests.get(query.path(), JobState.Response.class).toState();
   }
 
   /**
@@ -591,18 +541,17 @@ public final class QueenClient implements Sender, JobStates {
    *     it again, unless the replay has {@link Replay#toQueue} or {@link Replay#allGroups}
    */
   public Replay.Status replay(Replay replay) {
-    return new Documents(this::request).post(REPLAY, replay.fields(), Replay.Status.class);
+    return requests.post(REPLAY, replay.fields(), Replay.Status.class);
   }
 
   /** The progress of the replay with this {@linkplain Replay.Status#id id}. */
   public Replay.Status replayStatus(String id) {
-    return new Documents(this::request)
-        .get(REPLAY + "/" + PopRequest.encode(id), Replay.Status.class);
+    return requests.get(REPLAY + "/" + Requests.encode(id), Replay.Status.class);
   }
 
   /** The server's own document at a path, such as {@code /health}, as JSON text. */
   public byte[] get(String path) {
-    return call("GET", path, null, 0, timeoutMs).body();
+    return requests.send("GET", path, null, 0, null, byte[]::clone);
   }
 
   /**
@@ -696,90 +645,6 @@ public final class QueenClient implements Sender, JobStates {
 
   private Delivery.Handler watched(Consumption.Settings settings, Consumption.Handler handler) {
     var group = settings.request().groupName();
-    return messages -> instrumentation.handle(group, messages, handler::handle);
-  }
-
-  /** Runs a send, which gets the trace context as headers. */
-  private <T> T watched(String queue, Function<Map<String, String>, T> send) {
-    var watched = instrumentation.sending(queue);
-    RuntimeException failure = null;
-    try {
-      return send.apply(watched.headers());
-    } catch (RuntimeException e) {
-      failure = e;
-      throw e;
-    } finally {
-      watched.end(failure);
-    }
-  }
-
-  /** Posts a batch, whose messages get the trace context from the request's headers. */
-  private byte[] sendWatched(String path, byte[] body, int length) {
-    return watched(
-        ANY_QUEUES,
-        context -> call("POST", path, traced(context), body, length, timeoutMs, null).body());
-  }
-
-  private HttpTransport.Headers traced(Map<String, String> context) {
-    if (!context.containsKey(TraceContext.PARENT)) {
-      return headers;
-    }
-    return headers
-        .copy()
-        .with(TraceContext.PARENT, context.get(TraceContext.PARENT))
-        .with(TraceContext.STATE, context.getOrDefault(TraceContext.STATE, ""));
-  }
-
-  private byte[] send(String path, Batch batch) {
-    return batch.send(body -> call("POST", path, body.buffer(), body.length(), timeoutMs).body());
-  }
-
-  private JsonNode document(String method, String path, Object request) {
-    var body = request == null ? null : Json.bytes(request);
-    return Json.tree(path, request(method, path, body, 0));
-  }
-
-  private byte[] request(String method, String path, byte[] body, long waitMs) {
-    return call(method, path, body, body == null ? 0 : body.length, timeoutMs(waitMs)).body();
-  }
-
-  private long timeoutMs(long waitMs) {
-    return waitMs == 0 ? timeoutMs : Math.max(timeoutMs, waitMs + POP_MARGIN_MS);
-  }
-
-  private Connection.Response call(
-      String method, String path, byte[] body, int length, long responseTimeoutMs) {
-    return call(method, path, headers, body, length, responseTimeoutMs, null);
-  }
-
-  private Connection.Response call(
-      String method,
-      String path,
-      HttpTransport.Headers sent,
-      byte[] body,
-      int length,
-      long responseTimeoutMs,
-      Hangup hangup) {
-    for (int attempts = 1; ; attempts++) {
-      try {
-        return noted(
-            http.send(method, path, sent, body, length, responseTimeoutMs, hangup, () -> {}));
-      } catch (QueenStatusException e) {
-        if (e.status() != 429 || attempts >= retry.attemptsMax()) {
-          throw e;
-        }
-        pause(retry.waitMs(attempts, e.retryAfterSeconds()));
-      }
-    }
-  }
-
-  private static void pause(long waitMs) {
-    try {
-      Thread.sleep(waitMs);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new QueenTransportException(
-          "wait after 429", QueenTransportException.Failure.INTERRUPTED, e);
-    }
+    return messages -> context.instrumentation().handle(group, messages, handler::handle);
   }
 }

@@ -19,8 +19,4 @@ public abstract sealed class QueenException extends QueenClientException
    * {@code reset}, {@code timeout}, …
    */
   public abstract String kind();
-
-  static boolean isRateLimit(Throwable failure) {
-    return failure instanceof QueenStatusException e && e.code().equals(Codes.RATE_LIMITED);
-  }
 }

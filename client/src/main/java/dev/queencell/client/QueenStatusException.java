@@ -17,11 +17,6 @@ public final class QueenStatusException extends QueenException {
   private final String[] differingOptions;
 
   QueenStatusException(
-      String request, int status, String code, String reason, String error, int retryAfterSeconds) {
-    this(request, status, code, reason, error, retryAfterSeconds, List.of());
-  }
-
-  QueenStatusException(
       String request,
       int status,
       String code,

@@ -65,6 +65,11 @@ public final class QueenTransport implements AutoCloseable {
     public Options withIdleConnectionsMax(int connections) {
       return new Options(connectionsMax, connectTimeoutMs, responseTimeoutMs, connections);
     }
+
+    private PoolLimits limits() {
+      return new PoolLimits(
+          connectionsMax, connectTimeoutMs, responseTimeoutMs, idleConnectionsMax);
+    }
   }
 
   /** Sets up TLS on the connections of a transport. Called from many threads. */
@@ -75,6 +80,9 @@ public final class QueenTransport implements AutoCloseable {
      */
     SSLSocket handshake(Socket tcp, String host, int port) throws IOException;
   }
+
+  private static final Failures FAILURES =
+      new Failures(QueenStatusException::new, QueenTransportException::new);
 
   private final HttpTransport http;
   private final Options options;
@@ -97,7 +105,8 @@ public final class QueenTransport implements AutoCloseable {
    */
   public QueenTransport(URI baseUrl, Options options, List<Certificate> trusted) {
     this.options = Objects.requireNonNull(options, "options");
-    http = new HttpTransport(checked(baseUrl), options, List.copyOf(trusted));
+    http =
+        new HttpTransport(checked(baseUrl), options.limits(), () -> new JdkTls(trusted), FAILURES);
   }
 
   /**
@@ -105,7 +114,8 @@ public final class QueenTransport implements AutoCloseable {
    */
   public QueenTransport(URI baseUrl, Options options, Tls tls) {
     this.options = Objects.requireNonNull(options, "options");
-    http = new HttpTransport(checked(baseUrl), options, Objects.requireNonNull(tls, "tls"));
+    Objects.requireNonNull(tls, "tls");
+    http = new HttpTransport(checked(baseUrl), options.limits(), () -> tls::handshake, FAILURES);
   }
 
   public QueenTransport(URI baseUrl) {
@@ -135,7 +145,7 @@ public final class QueenTransport implements AutoCloseable {
 
   /** A client that sends requests as one caller. Only its sends, producers and workers retry. */
   public QueenClient client(Caller caller) {
-    return new QueenClient(http, options.responseTimeoutMs(), caller, RetryOn429.NEVER);
+    return new QueenClient(new Requests(http, caller));
   }
 
   /**
@@ -145,10 +155,9 @@ public final class QueenTransport implements AutoCloseable {
    * @param idleConnectionsMax 0 opens a new connection for each request
    */
   public QueenClient isolatedClient(Caller caller, int connectionsMax, int idleConnectionsMax) {
-    var limits =
+    var isolated =
         options.withConnectionsMax(connectionsMax).withIdleConnectionsMax(idleConnectionsMax);
-    return new QueenClient(
-        new HttpTransport(http, limits), options.responseTimeoutMs(), caller, RetryOn429.NEVER);
+    return new QueenClient(new Requests(http.isolated(isolated.limits()), caller));
   }
 
   /**

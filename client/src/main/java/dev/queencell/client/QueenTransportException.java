@@ -39,10 +39,6 @@ public final class QueenTransportException extends QueenException {
   /** Whether the request had a connection; without one nothing was sent. */
   private final boolean connected;
 
-  QueenTransportException(String request, Failure failure, Throwable cause) {
-    this(request, failure, cause, true);
-  }
-
   QueenTransportException(String request, Failure failure, Throwable cause, boolean connected) {
     super(request + ": " + failure.kind + reason(cause), cause);
     this.failure = failure;

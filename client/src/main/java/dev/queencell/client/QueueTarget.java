@@ -52,7 +52,7 @@ public final class QueueTarget {
   }
 
   private QueueTarget with(String name, Object value) {
-    return new QueueTarget(Documents.with(fields, name, value));
+    return new QueueTarget(Json.with(fields, name, value));
   }
 
   Map<String, Object> fields() {

@@ -61,7 +61,7 @@ final class Renewal implements AutoCloseable {
               confirmedNanos = sentNanos;
             }
           } catch (RuntimeException | Error e) {
-            if (e instanceof QueenException failure && !AckRetries.mayPass(failure)) {
+            if (e instanceof QueenException failure && !Refusals.isTemporary(failure)) {
               lost = true;
             }
             onFailure.accept(e);

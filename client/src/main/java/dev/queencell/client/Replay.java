@@ -70,7 +70,7 @@ public final class Replay {
   }
 
   private Replay with(String name, Object value) {
-    return new Replay(Documents.with(fields, name, Objects.requireNonNull(value, name)));
+    return new Replay(Json.with(fields, name, Objects.requireNonNull(value, name)));
   }
 
   Map<String, Object> fields() {

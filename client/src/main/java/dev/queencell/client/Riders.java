@@ -10,7 +10,6 @@ import java.util.Optional;
  * all. Not thread-safe.
  */
 public final class Riders {
-  private static final String REQUEST = "transaction";
 
   /**
    * The result of a transaction with attached key-value and timer operations. After a rollback
@@ -38,22 +37,21 @@ public final class Riders {
   }
 
   /** The body of a transaction, with the riders before its closing brace. */
-  byte[] addTo(JsonBytes body) {
-    var own = Documents.write(Map.of("kv", kv, "timers", timers));
+  JsonBytes addTo(JsonBytes body) {
+    var own = Json.bytes(Map.of("kv", kv, "timers", timers));
     return new JsonBytes(body.length() + own.length)
         .raw(body.buffer(), 0, body.length() - 1)
         .raw(',')
-        .raw(own, 1, own.length - 1)
-        .toArray();
+        .raw(own, 1, own.length - 1);
   }
 
   Result parse(byte[] response, int operations) {
     var transaction = TransactionResult.parse(response);
-    var state = Documents.read(REQUEST, response, KeyValues.Response.class);
+    var state = Json.read(response, KeyValues.Response.class);
     if (!transaction.committed() && state.kvReason() == null) {
       return new Result(transaction, new KeyValues.Outcome(List.of(), Optional.empty()), List.of());
     }
-    var all = Documents.read(REQUEST, response, Timers.Response.class).results();
+    var all = Json.read(response, Timers.Response.class).results();
     return new Result(
         transaction,
         state.outcome(operations, kv.size()),

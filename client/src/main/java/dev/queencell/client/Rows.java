@@ -37,22 +37,22 @@ final class Rows {
     UNDER_MESSAGES
   }
 
-  /** Parses a response; one of another shape is a {@link BadResponse} to the named request. */
-  Rows(String request, byte[] body, Shape shape, byte[][] columns) {
-    this(request, body, shape, columns, NO_FIELDS);
+  /** Parses a response; one of another shape is {@linkplain Json#malformed malformed}. */
+  Rows(byte[] body, Shape shape, byte[][] columns) {
+    this(body, shape, columns, NO_FIELDS);
   }
 
   /** Parses a response that has its rows under {@code messages}, and these fields beside them. */
-  Rows(String request, byte[] body, byte[][] columns, byte[][] fields) {
-    this(request, body, Shape.UNDER_MESSAGES, columns, fields);
+  Rows(byte[] body, byte[][] columns, byte[][] fields) {
+    this(body, Shape.UNDER_MESSAGES, columns, fields);
   }
 
-  private Rows(String request, byte[] body, Shape shape, byte[][] columns, byte[][] fields) {
+  private Rows(byte[] body, Shape shape, byte[][] columns, byte[][] fields) {
     this.columns = columns;
     this.fields = fields;
     fieldBounds = new int[2 * fields.length];
     bytes = body;
-    text = new JsonText(request, body);
+    text = new JsonText(body);
     bounds = new int[2 * columns.length * CAPACITY_ROWS];
     try {
       if (shape == Shape.UNDER_MESSAGES) {
@@ -63,7 +63,7 @@ final class Rows {
         readArray(0);
       }
     } catch (IndexOutOfBoundsException e) {
-      throw BadResponse.of(request, "unexpected end of the response");
+      throw Json.malformed("unexpected end of the response");
     }
   }
 
@@ -134,7 +134,7 @@ final class Rows {
     int end = fieldBounds[2 * field + 1];
     return start == end
         ? MissingNode.getInstance()
-        : Json.tree(text.request(), Arrays.copyOfRange(bytes, start, end));
+        : Json.tree(Arrays.copyOfRange(bytes, start, end));
   }
 
   int size() {
@@ -181,7 +181,6 @@ final class Rows {
 
   /** A value as a tree, which is a missing node when the value is absent. */
   JsonNode tree(int row, int column) {
-    return Json.tree(
-        text.request(), Arrays.copyOfRange(bytes, start(row, column), end(row, column)));
+    return Json.tree(Arrays.copyOfRange(bytes, start(row, column), end(row, column)));
   }
 }

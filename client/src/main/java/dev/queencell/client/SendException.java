@@ -22,23 +22,7 @@ public final class SendException extends QueenClientException {
     /** Another message of the partition failed, and the partition has not been resumed. */
     PARTITION_HALTED,
     /** The client could not go on, for example because the transport was closed. */
-    ABORTED;
-
-    /** The reason of a failure that concerns a single message. */
-    static Reason of(Throwable failure) {
-      return switch (failure) {
-        case SendException e -> e.reason;
-        case QueenStatusException e -> blamesMessage(e) ? INVALID : REFUSED;
-        case QueenTransportException _ -> TIMED_OUT;
-        default -> ABORTED;
-      };
-    }
-
-    /** The proxy's {@code invalid_request} is about the HTTP request, such as a body cut short. */
-    private static boolean blamesMessage(QueenStatusException e) {
-      return (e.status() == 400 && !e.code().equals(Codes.INVALID_REQUEST))
-          || (e.status() == 413 && !e.reason().equals(Codes.TOO_MANY_MESSAGES));
-    }
+    ABORTED
   }
 
   private final Reason reason;
@@ -57,7 +41,7 @@ public final class SendException extends QueenClientException {
   /** Wraps the failure of any sender. */
   SendException(String text, RuntimeException cause, String transactionId) {
     this(
-        Reason.of(cause),
+        Refusals.reasonOf(cause),
         text,
         cause,
         transactionId,

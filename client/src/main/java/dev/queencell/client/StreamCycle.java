@@ -40,7 +40,7 @@ public final class StreamCycle {
    * @param partition null takes {@code Default}
    */
   public StreamCycle push(String queue, @Nullable String partition, byte[] payload) {
-    pushes.add(Documents.with(Map.of("queue", queue, "payload", payload), "partition", partition));
+    pushes.add(Json.with(Map.of("queue", queue, "payload", payload), "partition", partition));
     return this;
   }
 

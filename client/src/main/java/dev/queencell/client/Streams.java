@@ -18,10 +18,10 @@ public final class Streams {
 
   private record State(List<Row> rows) {}
 
-  private final Documents documents;
+  private final Requests requests;
 
-  Streams(Documents documents) {
-    this.documents = documents;
+  Streams(Requests requests) {
+    this.requests = requests;
   }
 
   /**
@@ -43,7 +43,7 @@ public final class Streams {
     if (sinkQueue != null) {
       request.put("sink_queue", sinkQueue);
     }
-    return documents.post(PATH + "queries", request, JsonNode.class).path("query_id").asString("");
+    return requests.post(PATH + "queries", request, JsonNode.class).path("query_id").asString("");
   }
 
   /** The state of a partition by key; an empty list of keys selects all. */
@@ -64,19 +64,16 @@ public final class Streams {
   }
 
   private List<Row> rows(Object request) {
-    return documents.post(PATH + "state/get", request, State.class).rows();
+    return requests.post(PATH + "state/get", request, State.class).rows();
   }
 
   /** Commits a cycle. A rollback is in the result, not thrown. */
   public TransactionResult commit(StreamCycle cycle) {
-    return TransactionResult.parse(documents.post(PATH + "cycle", cycle.fields(), byte[].class));
+    return requests.post(PATH + "cycle", cycle.fields(), TransactionResult::parse);
   }
 
   /** Deletes a query with its state; false when there was none. */
   public boolean delete(String name) {
-    return documents
-        .delete(PATH + "queries/" + PopRequest.encode(name), JsonNode.class)
-        .path("deleted")
-        .asBoolean(false);
+    return requests.delete(PATH + "queries/" + Requests.encode(name));
   }
 }

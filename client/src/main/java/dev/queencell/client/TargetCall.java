@@ -63,7 +63,7 @@ final class TargetCall {
 
   /** The message as a pop would return it, without a lease and an offset. */
   PoppedMessage message() throws IOException {
-    if (!new JsonText("call", body).isOneValue()) {
+    if (!new JsonText(body).isOneValue()) {
       throw new IOException("the payload is not one JSON value");
     }
     var own = new TreeMap<String, String>();

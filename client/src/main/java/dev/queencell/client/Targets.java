@@ -4,7 +4,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.JsonNode;
 
 /**
  * The client for targets: HTTP endpoints to which the cell POSTs a queue's messages, so that no
@@ -36,10 +35,10 @@ public final class Targets {
   /** The last call of a target that did not succeed. */
   public record LastError(Instant at, String kind, @Nullable String message) {}
 
-  private final Documents documents;
+  private final Requests requests;
 
-  Targets(Documents documents) {
-    this.documents = documents;
+  Targets(Requests requests) {
+    this.requests = requests;
   }
 
   /**
@@ -47,12 +46,12 @@ public final class Targets {
    * unchanged target stays as it is, except that a stopped one resumes.
    */
   public Status set(String queue, QueueTarget target) {
-    return documents.call("PUT", path(queue), target.fields(), 0, Status.class);
+    return requests.call("PUT", path(queue), target.fields(), 0, Status.class);
   }
 
   public Optional<Status> get(String queue) {
     try {
-      return Optional.of(documents.get(path(queue), Status.class));
+      return Optional.of(requests.get(path(queue), Status.class));
     } catch (QueenStatusException e) {
       if (e.code().equals(Codes.TARGET_NOT_FOUND)) {
         return Optional.empty();
@@ -63,10 +62,10 @@ public final class Targets {
 
   /** Removes a queue's target, and leaves its messages; false when there was none. */
   public boolean remove(String queue) {
-    return documents.delete(path(queue), JsonNode.class).path("deleted").asBoolean(false);
+    return requests.delete(path(queue));
   }
 
   private static String path(String queue) {
-    return "/api/v1/resources/queues/" + PopRequest.encode(queue) + "/target";
+    return "/api/v1/resources/queues/" + Requests.encode(queue) + "/target";
   }
 }

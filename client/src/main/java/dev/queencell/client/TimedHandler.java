@@ -41,10 +41,10 @@ final class TimedHandler implements Delivery.Handler {
    * @param limit null for none
    * @param onEnd gets the nanoseconds that each call has taken
    */
-  TimedHandler(Delivery.Handler handler, Duration limit, int maxOverdue, LongConsumer onEnd) {
+  TimedHandler(Delivery.Handler handler, Duration limit, OverdueCalls overdue, LongConsumer onEnd) {
     this.handler = handler;
     this.limit = limit;
-    this.overdue = new OverdueCalls(maxOverdue);
+    this.overdue = overdue;
     this.onEnd = onEnd;
   }
 

@@ -65,7 +65,7 @@ public final class TimerOperation {
   }
 
   private TimerOperation with(String name, Object value) {
-    return new TimerOperation(Documents.with(fields, name, value));
+    return new TimerOperation(Json.with(fields, name, value));
   }
 
   boolean hasCron() {

@@ -67,19 +67,12 @@ public final class Timers {
 
   private record LastError(String lastError) {}
 
-  /** Observes a request as a send, and gives it the trace context. */
-  interface Watcher {
-    byte[] watch(Function<Map<String, String>, byte[]> post);
-  }
+  private final Requests requests;
+  private final ClientContext context;
 
-  private final Documents documents;
-  private final Warnings warnings;
-  private final Watcher watcher;
-
-  Timers(Documents documents, Warnings warnings, Watcher watcher) {
-    this.watcher = watcher;
-    this.warnings = warnings;
-    this.documents = documents;
+  Timers(ClientContext context) {
+    this.context = context;
+    requests = context.requests();
   }
 
   public Result apply(TimerOperation operation) {
@@ -106,17 +99,17 @@ public final class Timers {
 
   /** Cancels a timer, through a route that no plan, storage quota or pause blocks. */
   public Result cancel(String queue, String key) {
-    return documents.delete(path(queue, key), Result.class);
+    return requests.call("DELETE", path(queue, key), null, 0, Result.class);
   }
 
   public Optional<Pending> get(String queue, String key) {
-    return Optional.of(documents.get(path(queue, key), Pending.class))
+    return Optional.of(requests.get(path(queue, key), Pending.class))
         .filter(timer -> timer.deliverAt() != null);
   }
 
   /** A schedule with its next runs and counts; empty also for a timer that fires once. */
   public Optional<Schedule> getSchedule(String queue, String key) {
-    return Optional.of(documents.get(path(queue, key), Schedule.class))
+    return Optional.of(requests.get(path(queue, key), Schedule.class))
         .filter(schedule -> schedule.cron() != null);
   }
 
@@ -125,7 +118,7 @@ public final class Timers {
    * happened, and for an unknown key.
    */
   public Optional<String> lastError(String queue, String key) {
-    return Optional.ofNullable(documents.get(path(queue, key), LastError.class).lastError());
+    return Optional.ofNullable(requests.get(path(queue, key), LastError.class).lastError());
   }
 
   /**
@@ -134,50 +127,53 @@ public final class Timers {
    * @param after {@code nextAfter} of the page before; null for the first page
    */
   public Page list(String queue, @Nullable String after, int limit) {
-    return documents.get(pagePath(queue, after, limit), Page.class);
+    return requests.get(pagePath(queue, after, limit), Page.class);
   }
 
   /** The schedules among the timers that {@link #list} returns for the same arguments. */
   public Schedule.Page listSchedules(String queue, @Nullable String after, int limit) {
-    var page = documents.get(pagePath(queue, after, limit), Schedule.Page.class);
+    var page = requests.get(pagePath(queue, after, limit), Schedule.Page.class);
     var schedules = page.rows().stream().filter(row -> row.cron() != null).toList();
     return new Schedule.Page(schedules, page.truncated(), page.nextAfter());
   }
 
   /** Counts the pending timers whose keys have a prefix. */
   public long count(String queue, String prefix) {
-    return documents
-        .get(path(queue) + "?mode=count&prefix=" + PopRequest.encode(prefix), Count.class)
+    return requests
+        .get(path(queue) + "?mode=count&prefix=" + Requests.encode(prefix), Count.class)
         .count();
   }
 
   private <T> T post(List<TimerOperation> operations, Class<T> type) {
-    Function<Map<String, String>, byte[]> post =
-        context -> {
-          var fields = operations.stream().map(each -> each.traced(context).fields()).toList();
-          return documents.post(PATH, Map.of("operations", fields), byte[].class);
+    Function<byte[], T> parse =
+        body -> {
+          if (operations.stream().anyMatch(TimerOperation::hasCron)) {
+            Json.read(body, Warned.class).results().stream()
+                .map(Warning::warning)
+                .filter(Objects::nonNull)
+                .forEach(requests.warnings()::once);
+          }
+          return Json.read(body, type);
+        };
+    Function<Map<String, String>, T> post =
+        trace -> {
+          var fields = operations.stream().map(each -> each.traced(trace).fields()).toList();
+          return requests.post(PATH, Map.of("operations", fields), parse);
         };
     boolean sends = operations.stream().anyMatch(TimerOperation::isOneOff);
-    var body = sends ? watcher.watch(post) : post.apply(Map.of());
-    if (operations.stream().anyMatch(TimerOperation::hasCron)) {
-      Documents.read(PATH, body, Warned.class).results().stream()
-          .map(Warning::warning)
-          .filter(Objects::nonNull)
-          .forEach(warnings::once);
-    }
-    return Documents.read(PATH, body, type);
+    return sends ? context.observed(ClientContext.ANY_QUEUES, post) : post.apply(Map.of());
   }
 
   private static String pagePath(String queue, String after, int limit) {
-    var from = after == null ? "" : "&after=" + PopRequest.encode(after);
+    var from = after == null ? "" : "&after=" + Requests.encode(after);
     return path(queue) + "?limit=" + limit + from;
   }
 
   private static String path(String queue, String key) {
-    return path(queue) + "/" + PopRequest.encode(key);
+    return path(queue) + "/" + Requests.encode(key);
   }
 
   private static String path(String queue) {
-    return PATH + "/" + PopRequest.encode(queue);
+    return PATH + "/" + Requests.encode(queue);
   }
 }

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
  * directly as JSON bytes. Reusable after {@link #clear()}; not thread-safe.
  */
 public final class TransactionBatch extends Batch {
+  static final String PATH = "/api/v1/transaction";
+
   private static final byte[] OPEN = JsonBytes.ascii("{\"operations\":[");
   private static final byte[] ACK_TYPE = JsonBytes.ascii(",\"type\":\"ack\"");
   private static final byte[] GROUP = JsonBytes.ascii(",\"consumerGroup\":");

@@ -10,9 +10,9 @@ package dev.queencell.client;
  */
 public record TransactionResult(boolean committed, String reason, String error) {
   static TransactionResult parse(byte[] body) {
-    var node = Json.tree("transaction", body);
+    var node = Json.tree(body);
     if (!node.path("success").isBoolean()) {
-      throw BadResponse.of("transaction", "expected a boolean under success");
+      throw Json.malformed("expected a boolean under success");
     }
     return new TransactionResult(
         node.path("success").asBoolean(false),

@@ -3,9 +3,10 @@ package dev.queencell.client;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +24,6 @@ final class WorkerParts {
   /** One for all handler threads; with a handler of batches, or with auto-ack, one for each. */
   final int pollers;
 
-  final CountDownLatch stopped = new CountDownLatch(1);
   final CompletableFuture<Void> stop = new CompletableFuture<>();
   final TimedHandler handler;
   final JobScheduler scheduler;
@@ -52,16 +52,18 @@ final class WorkerParts {
     var pop = splitsPops ? request : request.withDefaultBatch(batch);
     scheduler = new JobScheduler(pop, splitsPops, prefetch, this::giveBackLateAfter);
     int maxOverdue = Objects.requireNonNullElse(settings.maxOverdue(), threads);
-    handler = new TimedHandler(calls, settings.timeLimit(), maxOverdue, prefetch::jobEnded);
+    handler =
+        new TimedHandler(
+            calls, settings.timeLimit(), new OverdueCalls(maxOverdue, stop), prefetch::jobEnded);
 
-    acks = new AckRetries(client::ack, leaseSeconds, stopped, this::report);
+    acks = new AckRetries(client::ack, leaseSeconds, this::isStopped, this::report);
     ackSender =
         new AckSender(
             request.groupName(),
             acks,
             request.carriesAcks() ? pollers : 0,
             task -> new LoopThread(task, "queen-acks"),
-            () -> client.pace.shortfallMs() == 0 ? 0 : withinLease(ACK_PAUSE_MS));
+            () -> client.requests.pace().shortfallMs() == 0 ? 0 : withinLease(ACK_PAUSE_MS));
     heldAcks = new HeldAcks(ackSender);
 
     // A renewal holds its thread for a request, so the buffer's timer needs one more.
@@ -78,16 +80,24 @@ final class WorkerParts {
   }
 
   boolean isStopped() {
-    return stopped.getCount() == 0;
+    return stop.isDone();
   }
 
   void stop() {
-    stopped.countDown();
+
     stop.complete(null);
     scheduler.close();
     heldAcks.flush();
     ackSender.flush();
-    handler.overdue.stop();
+  }
+
+  /** Waits, unless the worker stops meanwhile. */
+  void pause(long waitMs) {
+    try {
+      stop.get(waitMs, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException | ExecutionException | TimeoutException e) {
+      // The pause is over.
+    }
   }
 
   long withinLease(long pauseMs) {
@@ -118,8 +128,8 @@ final class WorkerParts {
 
   /** A listener's exception does not end the loop. */
   void report(Throwable failure) {
-    if (QueenException.isRateLimit(failure)) {
-      client.warnings.refusedAtLimit(failure.getMessage());
+    if (Refusals.isRateLimit(failure)) {
+      client.requests.warnings().refusedAtLimit(failure.getMessage());
     }
     try {
       settings

@@ -137,7 +137,7 @@ class ConnectionTest {
       var connection = new Connection(Proxy.NO_PROXY);
       connection.bind();
       var address = new InetSocketAddress(LOOPBACK, listener.getLocalPort());
-      connection.open(address, "127.0.0.1", null, QueenTransport.Options.DEFAULTS);
+      connection.open(address, "127.0.0.1", null, 5_000, 30_000);
       try (var served = listener.accept()) {
         served.getOutputStream().write("HTTP/1.1 204 No Content\r\n\r\n".getBytes(UTF_8));
         var request = new JsonBytes(0).asciiText("GET / HTTP/1.1\r\n\r\n");
@@ -157,7 +157,7 @@ class ConnectionTest {
             new ScriptedServer(_ -> ScriptedServer.Reply.json(201, "[{\"status\":\"queued\"}]"));
         var transport = new QueenTransport(server.url())) {
       transport.client(Caller.ANONYMOUS).send(NewMessage.of("q", "a"));
-      var item = Json.tree("push", server.seen().getFirst().body().getBytes(UTF_8)).at("/items/0");
+      var item = Json.tree(server.seen().getFirst().body().getBytes(UTF_8)).at("/items/0");
       assertEquals(7, UUID.fromString(item.path("transactionId").asString()).version());
     }
   }

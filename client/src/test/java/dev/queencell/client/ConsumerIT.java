@@ -80,7 +80,7 @@ class ConsumerIT {
   private List<Integer> deadLettersAtTheEnd() {
     Await.until("the queue is worked off", () -> queen.depth("q", "").pending() == 0);
     var dead = new ArrayList<Integer>();
-    for (var letter : Json.tree("dlq", queen.get("/api/v1/dlq?queue=q")).path("messages")) {
+    for (var letter : Json.tree(queen.get("/api/v1/dlq?queue=q")).path("messages")) {
       dead.add(letter.path("data").asInt());
     }
     return dead;

@@ -177,7 +177,7 @@ class ConsumptionTest {
         never.countDown();
       }
       var ack = server.seen().stream().filter(r -> r.target().endsWith("/ack/batch")).findFirst();
-      var items = Json.tree("ack", JsonBytes.ascii(ack.orElseThrow().body()));
+      var items = Json.tree(JsonBytes.ascii(ack.orElseThrow().body()));
       assertEquals(List.of("b", "c"), items.findValuesAsString("transactionId"));
     }
   }

@@ -75,7 +75,7 @@ class MisbehavingJobIT {
 
   private List<String> errorsAtTheEnd() {
     Await.until("the queue is worked off", () -> queen.depth("q", "").pending() == 0);
-    return Json.tree("dlq", queen.get("/api/v1/dlq?queue=q")).findValuesAsString("errorMessage");
+    return Json.tree(queen.get("/api/v1/dlq?queue=q")).findValuesAsString("errorMessage");
   }
 
   @Test

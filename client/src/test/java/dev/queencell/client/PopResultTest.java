@@ -12,6 +12,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Test;
+import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
 class PopResultTest {
@@ -55,12 +56,11 @@ class PopResultTest {
   }
 
   @Test
-  void aResponseThatIsCutAnywhereIsABadResponse() {
+  void aResponseThatIsCutAnywhereIsMalformed() {
     var response = "{\"n\":1,\"messages\":[{\"id\":\"a long \\\"name\",\"data\":{\"a\":[1]}}]}";
     for (int length = 0; length < response.length(); length++) {
       var cut = response.substring(0, length).getBytes(StandardCharsets.UTF_8);
-      assertEquals(
-          "bad_answer", assertThrows(QueenException.class, () -> PopResult.parse(cut)).kind());
+      assertThrows(JacksonException.class, () -> PopResult.parse(cut));
     }
   }
 }

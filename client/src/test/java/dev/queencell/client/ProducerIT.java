@@ -50,20 +50,20 @@ class ProducerIT {
   private static final ProducerOptions UNTIL_FLUSH =
       ProducerOptions.DEFAULTS.withDeliveryTimeoutMs(900_000).withLingerMs(600_000);
   private static URI url;
-  private static HttpTransport http;
+  private static QueenTransport transport;
   private static QueenClient client;
   private final String queue = "q" + UUID.randomUUID();
 
   @BeforeAll
   static void start() {
     url = BROKER.get().awaitReady();
-    http = new HttpTransport(url, QueenTransport.Options.DEFAULTS, List.of());
-    client = new QueenClient(http, 30_000, CALLER, RetryOn429.NEVER);
+    transport = new QueenTransport(url);
+    client = transport.client(CALLER);
   }
 
   @AfterAll
   static void stop() {
-    http.close();
+    transport.close();
   }
 
   private CompletableFuture<Receipt> send(Producer producer, String partition, Object json)
@@ -85,10 +85,9 @@ class ProducerIT {
   }
 
   private static Reply forward(ScriptedServer.Seen request) {
-    var body = request.body().getBytes(UTF_8);
-    var headers = new HttpTransport.Headers().with("x-queen-tenant", CALLER.tenant());
-    var response = http.send("POST", request.target(), headers, body, body.length, 30_000);
-    return Reply.json(response.status(), new String(response.body(), UTF_8));
+    var body = new JsonBytes(request.body().getBytes(UTF_8));
+    return client.requests.post(
+        request.target(), body, response -> Reply.json(201, new String(response, UTF_8)));
   }
 
   /** Sends from a thread for each of six partitions, and finds every message once and in order. */
@@ -149,9 +148,7 @@ class ProducerIT {
     var count = new AtomicInteger();
     try (var gate =
         new ScriptedServer(request -> {
-          if (Json.tree("push", request.body().getBytes(StandardCharsets.UTF_8))
-                  .path("items")
-                  .size()
+          if (Json.tree(request.body().getBytes(StandardCharsets.UTF_8)).path("items").size()
               > 12) {
             return Reply.json(413, "{\"reason\":\"too_many_messages\"}");
           }

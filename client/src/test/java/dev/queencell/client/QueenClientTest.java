@@ -267,11 +267,10 @@ class QueenClientTest {
 
   @Test
   void withoutRetryAfterTheWaitDoublesUpToItsCap() {
-    var policy = new RetryOn429(10);
-    assertEquals(500, policy.waitMs(1, -1));
-    assertEquals(1000, policy.waitMs(2, -1));
-    assertEquals(30_000, policy.waitMs(9, -1));
-    long jittered = policy.waitMs(1, 10);
+    assertEquals(500, Backoff.ofRateLimitMs(1, -1));
+    assertEquals(1000, Backoff.ofRateLimitMs(2, -1));
+    assertEquals(30_000, Backoff.ofRateLimitMs(9, -1));
+    long jittered = Backoff.ofRateLimitMs(1, 10);
     assertTrue(jittered >= 8_000 && jittered <= 12_000, () -> jittered + " ms");
   }
 
@@ -283,7 +282,7 @@ class QueenClientTest {
       client.configure("q", QueueOptions.UNCHANGED.leaseSeconds(9).retentionSeconds(60));
       assertEquals(
           "{\"leaseTime\":9,\"retentionSeconds\":60,\"retentionEnabled\":true}",
-          Json.tree("configure", server.seen().getFirst().body().getBytes(StandardCharsets.UTF_8))
+          Json.tree(server.seen().getFirst().body().getBytes(StandardCharsets.UTF_8))
               .path("options")
               .toString());
       assertEquals(List.of(new QueueInfo("q", "ns", "", 2, 9, 4, Map.of())), client.queues());

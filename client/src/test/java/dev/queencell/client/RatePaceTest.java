@@ -32,7 +32,7 @@ class RatePaceTest {
       var queen = transport.client(Caller.ANONYMOUS);
       for (int i = 0; i < 2; i++) {
         queen.pop(PopRequest.fromQueue("q"));
-        assertEquals(pauseMs, queen.pace.shortfallMs());
+        assertEquals(pauseMs, queen.requests.pace().shortfallMs());
       }
       assertEquals(Long.signum(pauseMs), log.count("rate limit"));
     }

@@ -35,7 +35,7 @@ class RefusalCodesTest {
   }
 
   private static int items(ScriptedServer.Seen push) {
-    return Json.tree("push", json(push.body())).path("items").size();
+    return Json.tree(json(push.body())).path("items").size();
   }
 
   private static Reply eachItem(ScriptedServer.Seen push, String row) {

@@ -34,7 +34,7 @@ class TimedSendTest {
 
   private Reply store(ScriptedServer.Seen request) throws InterruptedException {
     mayRespond.await();
-    var texts = Json.tree("push", JsonBytes.ascii(request.body())).findValuesAsString("payload");
+    var texts = Json.tree(JsonBytes.ascii(request.body())).findValuesAsString("payload");
     if (texts.contains("huge")) {
       return Reply.json(413, "{}");
     }

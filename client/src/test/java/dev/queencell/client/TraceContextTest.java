@@ -71,7 +71,7 @@ class TraceContextTest {
         assertEquals(expected, sent);
       }
       for (var request : server.seen().subList(2, 4)) {
-        var body = Json.tree("push", request.body().getBytes(StandardCharsets.UTF_8));
+        var body = Json.tree(request.body().getBytes(StandardCharsets.UTF_8));
         var sent = new TreeMap<String, String>();
         body.at("/items/0/headers")
             .properties()
@@ -102,7 +102,7 @@ class TraceContextTest {
                   TimerOperation.schedule("q", "daily", Cron.of("0 3 * * *"), payload),
                   TimerOperation.cancel("q", "old")));
       var body = server.seen().getFirst().body().getBytes(StandardCharsets.UTF_8);
-      var sent = Json.tree("timers", body);
+      var sent = Json.tree(body);
       assertEquals(PARENT, sent.at("/operations/0/traceparent").asString());
       assertEquals("a=1", sent.at("/operations/0/tracestate").asString());
       assertEquals(List.of(PARENT), sent.findValuesAsString("traceparent"));

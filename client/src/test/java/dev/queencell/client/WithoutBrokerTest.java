@@ -87,7 +87,8 @@ class WithoutBrokerTest {
             own.get().logLongCalls(0);
             own.get().logLongCalls(0);
           };
-      own.complete(new TimedHandler(job, null, 0, _ -> {}));
+      own.complete(
+          new TimedHandler(job, null, new OverdueCalls(0, new CompletableFuture<>()), _ -> {}));
       own.get().handle(List.of(Message.of(NewMessage.of("q", "a"), Codec.TEXT, 1).popped()));
       assertEquals(1, log.count("without a time limit"));
     }
