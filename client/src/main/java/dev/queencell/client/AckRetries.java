@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * its lease is either still held or has ended. Thread-safe.
  */
 record AckRetries(
-    Function<AckBatch, AckResult> request,
+    Function<AckBody, AckResult> request,
     int leaseSeconds,
     BooleanSupplier isStopped,
     Consumer<Throwable> onFailure) {
@@ -24,12 +24,12 @@ record AckRetries(
    *
    * @param mayBeDone an earlier request may have applied them, so a refusal means nothing
    */
-  void send(AckBatch acks, boolean mayBeDone) {
+  void send(AckBody acks, boolean mayBeDone) {
     send(acks, mayBeDone, index -> {});
   }
 
   /** The same; {@code onRefused} gets the index of each ack that was refused or got no response. */
-  void send(AckBatch acks, boolean mayBeDone, IntConsumer onRefused) {
+  void send(AckBody acks, boolean mayBeDone, IntConsumer onRefused) {
     try {
       var result = sendUntilResponse(acks);
       result.refused().forEach(each -> onRefused.accept(each.index()));
@@ -48,7 +48,7 @@ record AckRetries(
     }
   }
 
-  private AckResult sendUntilResponse(AckBatch acks) {
+  private AckResult sendUntilResponse(AckBody acks) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(leaseSeconds);
     for (int attempt = 1; ; attempt++) {
       try {

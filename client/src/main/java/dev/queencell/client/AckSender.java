@@ -34,7 +34,7 @@ final class AckSender {
 
   /** The acks of one request. */
   final class Load {
-    final AckBatch batch = new AckBatch(group);
+    final AckBody batch = new AckBody(group);
     private final List<Acks> taken = new ArrayList<>();
     private final List<Renewal> leaseByIndex = new ArrayList<>();
     private boolean hasSuccessors;
@@ -88,7 +88,7 @@ final class AckSender {
   }
 
   /** A pop, and the acks that it carries, which may be none. */
-  record Ride(PopRequest pop, Load acks) {}
+  record Ride(PopQuery pop, Load acks) {}
 
   private final String group;
   private final AckRetries retries;
@@ -171,13 +171,13 @@ final class AckSender {
   }
 
   /** Gives a pop the waiting acks that fit. Call {@link #arrived} when its request has ended. */
-  Ride board(PopRequest pop) {
+  Ride board(PopQuery pop) {
     lock.lock();
     try {
-      var load = take(pop.carriesAcks() ? PopRequest.BODY_BYTES_MAX : 0);
+      var load = take(pop.carriesAcks() ? PopQuery.BODY_BYTES_MAX : 0);
       flush();
       boolean mayWait =
-          !load.hasSuccessors && load.batch.sizeBytes() <= PopRequest.WAITING_BODY_BYTES_MAX;
+          !load.hasSuccessors && load.batch.sizeBytes() <= PopQuery.WAITING_BODY_BYTES_MAX;
       var sent = mayWait ? pop : pop.withoutWait();
       if (sent.waitMs() > 0) {
         carriers--;

@@ -3,21 +3,11 @@ package dev.queencell.client;
 /** The outcome that a consumer reports when it acknowledges a message. */
 public enum AckStatus {
   /** Done; everything before it in the batch counts as done too. */
-  COMPLETED("completed"),
+  COMPLETED,
   /** Uses up one retry; the message becomes a dead letter when none is left. */
-  FAILED("failed"),
+  FAILED,
   /** Redelivers the message without using up a retry. */
-  RETRY("retry"),
+  RETRY,
   /** Makes the message a dead letter at once. */
-  DEAD_LETTER("dlq");
-
-  private final String word;
-
-  AckStatus(String word) {
-    this.word = word;
-  }
-
-  String word() {
-    return word;
-  }
+  DEAD_LETTER
 }

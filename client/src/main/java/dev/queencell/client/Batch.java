@@ -5,79 +5,30 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/**
- * The base class of request bodies that are one list of items, written directly as JSON bytes.
- * Reusable; not thread-safe.
- */
-abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
-  static final byte[] PARTITION = JsonBytes.ascii(",\"partition\":");
-  private static final byte[] TRANSACTION = JsonBytes.ascii(",\"transactionId\":");
-  private static final byte[] PAYLOAD = JsonBytes.ascii(",\"payload\":");
-  private static final int CAPACITY_BYTES = 1024;
+/** A batch of messages, whose values are encoded by the client that sends it. Not thread-safe. */
+abstract sealed class Batch permits PushBatch, TransactionBatch {
 
-  private final JsonBytes json = new JsonBytes(CAPACITY_BYTES);
-  private final byte[] opening;
+  final ItemList items;
   private final List<Gap> gaps = new ArrayList<>(0);
-  private int size;
 
   /** The place of a payload that awaits its sender's codecs. */
   private record Gap(int at, NewMessage message) {}
 
-  /**
-   * Makes an empty batch.
-   *
-   * @param opening the document up to its first item
-   */
-  Batch(byte[] opening) {
-    this.opening = opening;
-    json.raw(opening);
+  Batch(ItemList items) {
+    this.items = items;
   }
 
   /** How many items it holds. */
   public int size() {
-    return size;
+    return items.size();
   }
 
-  /** The length of the closed document. */
-  final int sizeBytes() {
-    return json.length() + 2;
-  }
-
-  /** Where the next item goes. */
-  final JsonBytes next() {
-    if (size++ > 0) {
-      json.raw(',');
-    }
-    return json;
-  }
-
-  /** Runs code that adds items, and takes them back if the document then exceeds a size. */
-  final boolean addWithin(int bytesMax, Runnable adding) {
-    int lengthBefore = json.length();
-    int sizeBefore = size;
-    adding.run();
-    if (sizeBytes() <= bytesMax) {
-      return true;
-    }
-    json.truncate(lengthBefore);
-    size = sizeBefore;
-    return false;
-  }
-
-  /** Ends a pushed item whose queue and partition have been written. */
-  final void endMessage(String transactionId, byte[] payload, int offset, int length) {
-    if (transactionId != null) {
-      json.raw(TRANSACTION).string(transactionId);
-    }
-    json.raw(PAYLOAD).raw(payload, offset, length).raw('}');
-  }
-
-  /** The same for a message whose payload may still be a value; see {@link #encode}. */
+  /** Ends an item whose payload may still be a value; see {@link #encode}. */
   final void endMessage(NewMessage message) {
     var payload = message.isEncoded() ? message.payload() : new byte[0];
-    endMessage(message.transactionId, payload, 0, payload.length);
+    items.endMessage(message.transactionId, payload, 0, payload.length);
     if (!message.isEncoded()) {
-      gaps.add(new Gap(json.length() - 1, message));
+      gaps.add(new Gap(items.json.length() - 1, message));
     }
   }
 
@@ -86,6 +37,7 @@ abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
     if (gaps.isEmpty()) {
       return;
     }
+    var json = items.json;
     var whole = new JsonBytes(json.length());
     int from = 0;
     for (var gap : gaps) {
@@ -97,27 +49,8 @@ abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
     gaps.clear();
   }
 
-  final void reserve(int bytes) {
-    json.reserve(bytes);
-  }
-
   final void empty() {
-    json.truncate(opening.length);
+    items.clear();
     gaps.clear();
-    size = 0;
-  }
-
-  /** Closes the document, which then takes no item until it is emptied. */
-  final JsonBytes closed() {
-    return json.raw(']').raw('}');
-  }
-
-  /** Closes the document and passes it to {@code request}; more items can be added afterwards. */
-  final <T> T send(Function<JsonBytes, T> request) {
-    try {
-      return request.apply(closed());
-    } finally {
-      json.truncate(json.length() - 2);
-    }
   }
 }

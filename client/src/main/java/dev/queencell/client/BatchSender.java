@@ -1,6 +1,5 @@
 package dev.queencell.client;
 
-import dev.queencell.client.Lane.Message;
 import dev.queencell.client.SendException.Reason;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -8,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
  * Pushes a producer's batches, and decides from each response how to retry. Thread-safe.
@@ -34,32 +34,27 @@ final class BatchSender {
    */
   private static final long UPLOAD_BYTES_PER_SECOND_MIN = 32 * 1024;
 
-  /** Sends one push request, which times out after the given time without a response. */
-  interface Push {
-    PushResult send(PushBatch batch, long timeoutMs, boolean needsNewConnection);
-  }
-
   /**
    * The messages of one push attempt, and the server's result. The result is null if no message was
    * left to push.
    */
-  private record Pushed(List<Message> messages, PushResult result) {}
+  private record Pushed(List<PendingMessage> messages, PushResponse result) {}
 
-  private final Push push;
+  private final Requests requests;
 
-  private final AtomicLong requests = new AtomicLong();
+  private final AtomicLong pushes = new AtomicLong();
 
   /** The most messages in a request, as far as refusals have revealed the plan's limit. */
   private final AtomicInteger burst = new AtomicInteger(Integer.MAX_VALUE);
 
   private volatile long storedNanos = System.nanoTime();
 
-  BatchSender(Push push) {
-    this.push = push;
+  BatchSender(Requests requests) {
+    this.requests = requests;
   }
 
-  long requests() {
-    return requests.get();
+  long pushes() {
+    return pushes.get();
   }
 
   /** When a message was last stored. */
@@ -68,7 +63,7 @@ final class BatchSender {
   }
 
   /** Settles every message, except those of the returned lanes, which back off. Never throws. */
-  Set<Lane> deliver(List<Message> batch) {
+  Set<Lane> deliver(List<PendingMessage> batch) {
     var backingOff = new HashSet<Lane>();
     try {
       deliver(batch, backingOff);
@@ -83,7 +78,8 @@ final class BatchSender {
     return backingOff;
   }
 
-  private void deliver(List<Message> batch, Set<Lane> backingOff) throws InterruptedException {
+  private void deliver(List<PendingMessage> batch, Set<Lane> backingOff)
+      throws InterruptedException {
     int attempt = 0;
     for (var due = due(batch, backingOff); !due.isEmpty(); due = due(due, backingOff)) {
       if (due.size() > burst.get() || !attempt(due, backingOff, ++attempt)) {
@@ -94,8 +90,8 @@ final class BatchSender {
   }
 
   /** The messages that need an attempt now; fails those that may not be attempted again. */
-  private List<Message> due(List<Message> batch, Set<Lane> backingOff) {
-    var due = new ArrayList<Message>();
+  private List<PendingMessage> due(List<PendingMessage> batch, Set<Lane> backingOff) {
+    var due = new ArrayList<PendingMessage>();
     long now = System.nanoTime();
     for (var message : batch) {
       if (message.settled() || backingOff.contains(message.lane)) {
@@ -114,15 +110,15 @@ final class BatchSender {
   }
 
   /** The longest remaining timeout of any message. */
-  private static long leftMs(List<Message> batch) {
+  private static long leftMs(List<PendingMessage> batch) {
     long now = System.nanoTime();
     return batch.stream().mapToLong(message -> message.leftMs(now)).max().orElseThrow();
   }
 
   /** Sends one request, and waits as its response demands; false when the batch must be halved. */
-  private boolean attempt(List<Message> due, Set<Lane> backingOff, int attempt)
+  private boolean attempt(List<PendingMessage> due, Set<Lane> backingOff, int attempt)
       throws InterruptedException {
-    var batch = new ArrayList<Message>(due.size());
+    var batch = new ArrayList<PendingMessage>(due.size());
     for (var message : due) {
       if (message.enterRequest()) {
         batch.add(message);
@@ -136,7 +132,7 @@ final class BatchSender {
     try {
       var pushed = batch.getFirst().isAwaited ? hedged(batch) : request(batch, false);
       boolean isWhole = settle(pushed.messages, pushed.result, backingOff);
-      batch.forEach(Message::leaveRequest);
+      batch.forEach(PendingMessage::leaveRequest);
       return isWhole;
     } catch (QueenException e) {
       for (var message : batch) {
@@ -152,18 +148,30 @@ final class BatchSender {
     }
   }
 
-  private Pushed request(List<Message> batch, boolean isRepeat) {
-    requests.incrementAndGet();
+  private Pushed request(List<PendingMessage> batch, boolean isRepeat) {
+    pushes.incrementAndGet();
     long timeoutMs = Math.max(leftMs(batch), REQUEST_MS_MIN);
-    return new Pushed(batch, push.send(body(batch), timeoutMs, isRepeat));
+    if (isRepeat) {
+      requests.http().discardIdleConnections();
+    }
+    Function<byte[], Pushed> parser =
+        json -> new Pushed(batch, PushResponse.parse(json, batch.size()));
+    try {
+      return requests.postOnce(PushBody.PATH, body(batch).closed(), timeoutMs, () -> {}, parser);
+    } catch (QueenException e) {
+      if (Refusals.isRateLimit(e)) {
+        requests.warnings().rateLimited();
+      }
+      throw e;
+    }
   }
 
-  private Pushed hedged(List<Message> batch) throws InterruptedException {
-    long uploadMs = Message.sizeBytes(batch) * 1000 / UPLOAD_BYTES_PER_SECOND_MIN;
+  private Pushed hedged(List<PendingMessage> batch) throws InterruptedException {
+    long uploadMs = PendingMessage.sizeBytes(batch) * 1000 / UPLOAD_BYTES_PER_SECOND_MIN;
     return Hedging.firstOutcome(
         () -> request(batch, false),
         () -> {
-          var wanted = batch.stream().filter(Message::enterRequest).toList();
+          var wanted = batch.stream().filter(PendingMessage::enterRequest).toList();
           wanted.forEach(message -> message.outcomeUnknown = true);
           return () -> wanted.isEmpty() ? new Pushed(wanted, null) : request(wanted, true);
         },
@@ -171,7 +179,7 @@ final class BatchSender {
   }
 
   private boolean refused(
-      List<Message> batch, QueenStatusException e, Set<Lane> backingOff, int attempt)
+      List<PendingMessage> batch, QueenStatusException e, Set<Lane> backingOff, int attempt)
       throws InterruptedException {
     int status = e.status();
     if (batch.size() > 1 && e.reason().equals(Codes.TOO_MANY_MESSAGES)) {
@@ -194,18 +202,19 @@ final class BatchSender {
     return true;
   }
 
-  private boolean settle(List<Message> batch, PushResult result, Set<Lane> backingOff) {
-    List<PushResult.Failure> errors = null;
+  private boolean settle(List<PendingMessage> batch, PushResponse result, Set<Lane> backingOff) {
+    var statuses = result.statuses();
+    List<PushResponse.Failure> errors = null;
     // A message that a later one of its partition has overtaken must not be sent again.
     Lane passed = null;
     var again = new boolean[batch.size()];
     for (int i = batch.size() - 1; i >= 0; i--) {
-      if (result.status(i).accepted()) {
+      if (statuses.get(i).accepted()) {
         passed = batch.get(i).lane;
-      } else if (result.status(i) == PushStatus.FAILED) {
-        errors = errors == null ? result.errors() : errors;
+      } else if (statuses.get(i) == PushStatus.FAILED) {
+        errors = errors == null ? result.failures() : errors;
         again[i] = batch.get(i).lane != passed && TEMPORARY.contains(errors.get(i).code());
-        batch.get(i).outcomeUnknown |= errors.get(i).inDoubt();
+        batch.get(i).outcomeUnknown |= errors.get(i).code().equals(Codes.IN_DOUBT);
       }
     }
     if (errors != null
@@ -221,36 +230,36 @@ final class BatchSender {
       if (again[i]) {
         message.setback = new IllegalStateException(errors.get(i).text());
         backingOff.add(message.lane);
-      } else if (result.status(i) == PushStatus.FAILED) {
+      } else if (statuses.get(i) == PushStatus.FAILED) {
         var reason =
             errors.get(i).code().equals(Codes.BAD_REQUEST) ? Reason.INVALID : Reason.REFUSED;
         message.fail(reason, "refused: " + errors.get(i).text(), null);
       } else {
         storedNanos = System.nanoTime();
-        message.succeed(result.status(i));
+        message.succeed(statuses.get(i));
       }
     }
     return true;
   }
 
-  private PushBatch body(List<Message> batch) {
-    var body = new PushBatch();
-    body.reserve(Math.toIntExact(Message.sizeBytes(batch)));
+  private PushBody body(List<PendingMessage> batch) {
+    var body = new PushBody();
+    body.json.reserve(Math.toIntExact(PendingMessage.sizeBytes(batch)));
 
     var ids = new TransactionIds();
     for (var message : batch) {
       if (message.transactionId == null) {
         message.transactionId = ids.next();
       }
-      var key = message.lane.key;
+
       var payload = message.payload;
-      body.begin(key.queue(), key.partition()).raw(message.optionalFields);
+      body.begin(message.key.queue(), message.key.partition()).raw(message.optionalFields);
       body.endMessage(message.transactionId, payload, 0, payload.length);
     }
     return body;
   }
 
-  private void pause(List<Message> batch, int attempt, QueenException e)
+  private void pause(List<PendingMessage> batch, int attempt, QueenException e)
       throws InterruptedException {
     Thread.sleep(Math.clamp(leftMs(batch), 0, Backoff.ofSendMs(attempt, e)));
   }

@@ -9,7 +9,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * delivery, so each is repeated until the cell has decided. Near the rate limit they take turns,
  * which leaves requests to producers. Thread-safe.
  */
-final class Completions implements PopOrigin.Completer {
+final class Completions implements PoppedMessage.Completer {
   private static final long TURN_MS_MAX = 1_000;
 
   private final ClientContext context;
@@ -21,13 +21,17 @@ final class Completions implements PopOrigin.Completer {
 
   @Override
   public void complete(PoppedMessage job, List<NewMessage> followUps, Riders state) {
+    ((Job) job.row).complete(() -> send(job, followUps, state));
+  }
+
+  private void send(PoppedMessage job, List<NewMessage> followUps, Riders state) {
     if (job.leaseId().isEmpty()) {
       throw new IllegalStateException("a job that was popped with auto-ack is completed already");
     }
     var batch = new TransactionBatch().ack(job, AckStatus.COMPLETED);
     followUps.forEach(
         each -> batch.push(each.encoded(context.codecs()).identified(), each.hasId()));
-    var body = batch.send(state::addTo);
+    var body = batch.items.send(state::addTo);
     try {
       awaitTurn(job);
       commit(body);

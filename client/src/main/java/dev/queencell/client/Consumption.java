@@ -3,13 +3,8 @@ package dev.queencell.client;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,10 +22,9 @@ import org.slf4j.event.Level;
  * <p>Handlers and renewals run on platform threads. Nothing preempts a virtual thread, so CPU-bound
  * handlers would starve the renewals, and each other.
  *
- * <p>Failed requests are reported to the {@code onFailure} callback and retried after a {@link
- * Backoff}. Acks are retried for as long as the lease may last, so that a restarting broker does
- * not redeliver finished messages. No exception or error ends the loop; only a stop or a close
- * does.
+ * <p>Failed requests are reported to the {@code onFailure} callback and retried with exponential
+ * backoff. Acks are retried for as long as the lease may last, so that a restarting broker does not
+ * redeliver finished messages. No exception or error ends the loop; only a stop or a close does.
  *
  * <p>A handler or codec that throws, even an {@code Error}, fails its message; the error text has
  * up to five stack frames, and the root cause. A message that may have crashed its last worker runs
@@ -46,9 +40,6 @@ public final class Consumption implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
   private static final long WAIT_MS = 20_000;
   private static final int LEASE_SECONDS = 60;
-
-  /** How long interrupted handlers get to end, and their messages to go back. */
-  private static final Duration CANCEL_TIME = Duration.ofSeconds(5);
 
   /**
    * The settings of a consume loop.
@@ -85,7 +76,7 @@ public final class Consumption implements AutoCloseable {
 
     /** One thread, failures logged. */
     public static Settings of(PopRequest request, int leaseSeconds) {
-      return new Settings(request, 1, leaseSeconds, e -> log(request.queue(), e), null, null);
+      return new Settings(request, 1, leaseSeconds, e -> log(request.query.queue(), e), null, null);
     }
 
     /**
@@ -163,64 +154,18 @@ public final class Consumption implements AutoCloseable {
     void handle(List<PoppedMessage> batch) throws Exception;
   }
 
-  private final WorkerParts worker;
-  private final List<Poller> pollers;
-  private final List<LoopThread> handlerThreads;
-  private final AtomicInteger looping;
-  private final CountDownLatch working;
+  private final Worker worker;
+  private final int leaseSeconds;
   private final AtomicBoolean keptAlive = new AtomicBoolean();
 
-  Consumption(QueenClient client, Settings settings, Delivery.Handler handler, boolean oneByOne) {
-    worker = new WorkerParts(client, settings, handler, oneByOne);
-    var lanes = new Lanes(worker, oneByOne);
-    pollers = Stream.generate(() -> new Poller(worker, lanes)).limit(worker.pollers).toList();
-    looping = new AtomicInteger(settings.threads() + pollers.size());
-    working = new CountDownLatch(looping.get());
-    handlerThreads =
-        IntStream.range(0, settings.threads())
-            .mapToObj(number -> thread(this::handleLanes, "queen-consumer-" + number))
-            .toList();
-    handlerThreads.forEach(Thread::start);
-    pollers.forEach(poller -> thread(poller::run, "queen-poller").start());
-  }
-
-  /** The thread that ends last sends the remaining acks. */
-  private LoopThread thread(Runnable loop, String name) {
-    Runnable counted =
-        () -> {
-          try {
-            loop.run();
-          } finally {
-            if (looping.decrementAndGet() == 0) {
-              worker.ackSender.finish();
-              worker.timers.shutdown();
-            }
-            working.countDown();
-          }
-        };
-    return new LoopThread(counted, name);
-  }
-
-  private void handleLanes() {
-    var overdue = worker.handler.overdue;
-    for (var lane = worker.scheduler.next(); lane != null; lane = worker.scheduler.next()) {
-      try {
-        worker.scheduler.run(lane);
-      } catch (RuntimeException | Error e) {
-        worker.report(e);
-      } finally {
-        ((LoopThread) Thread.currentThread()).delivery = null;
-      }
-      if (overdue.holdsCallingThread()) {
-        overdue.standstill(handlerThreads.size()).ifPresent(e -> LOG.error("{}", e.getMessage()));
-      }
-      overdue.awaitPlace();
-    }
+  Consumption(WorkerSettings settings) {
+    worker = new Worker(settings);
+    leaseSeconds = settings.leaseSeconds();
   }
 
   /** True until the loop has been closed and its last handler has ended. */
   public boolean isRunning() {
-    return working.getCount() > 0;
+    return worker.isRunning();
   }
 
   /**
@@ -228,21 +173,17 @@ public final class Consumption implements AutoCloseable {
    * hang beyond their time limit. Empty again once a pop succeeds, or a handler ends.
    */
   public Optional<RuntimeException> pollFailure() {
-    return worker
-        .handler
-        .overdue
-        .standstill(handlerThreads.size())
-        .or(() -> Optional.ofNullable(worker.pollFailure));
+    return worker.pollFailure();
   }
 
   /** Waits until the loop has been closed and has ended. */
   public void await() throws InterruptedException {
-    working.await();
+    worker.await();
   }
 
   /** The same for at most this long; false when the loop still runs. */
   public boolean await(Duration timeout) throws InterruptedException {
-    return working.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    return worker.await(timeout);
   }
 
   /**
@@ -250,7 +191,7 @@ public final class Consumption implements AutoCloseable {
    * handlers get one lease's time to finish.
    */
   public Consumption keepAlive() {
-    return keepAlive(Duration.ofSeconds(worker.settings.leaseSeconds()));
+    return keepAlive(Duration.ofSeconds(leaseSeconds));
   }
 
   /** The same with another time for the handlers, as in {@link #close(Duration)}. */
@@ -288,7 +229,6 @@ public final class Consumption implements AutoCloseable {
    */
   public void stop() {
     worker.stop();
-    pollers.forEach(Poller::hangUp);
   }
 
   /**
@@ -298,19 +238,7 @@ public final class Consumption implements AutoCloseable {
    */
   @Override
   public void close() {
-    stop();
-    boolean interrupted = false;
-    while (isRunning() && !(Thread.currentThread() instanceof LoopThread)) {
-      try {
-        await();
-      } catch (InterruptedException e) {
-        interrupted = true;
-        worker.handler.cancel();
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    worker.close();
   }
 
   /**
@@ -321,32 +249,6 @@ public final class Consumption implements AutoCloseable {
    * @return false when the loop still runs
    */
   public boolean close(Duration timeout) throws InterruptedException {
-    stop();
-    if (await(timeout)) {
-      return true;
-    }
-    worker.handler.cancel();
-    boolean hasEnded = await(CANCEL_TIME);
-    worker.timers.shutdown();
-    if (!hasEnded) {
-      giveBackUnfinished();
-    }
-    return hasEnded;
-  }
-
-  /** Left to expire, their leases would count as a crash of the worker. */
-  private void giveBackUnfinished() throws InterruptedException {
-    var batch = new AckBatch(worker.group());
-    for (var thread : handlerThreads) {
-      var delivery = thread.delivery;
-      if (delivery != null) {
-        delivery.giveBackRestTo(batch);
-      }
-    }
-    if (batch.size() > 0) {
-      var sending = new LoopThread(() -> worker.acks.send(batch, false), "queen-acks");
-      sending.start();
-      sending.join(CANCEL_TIME);
-    }
+    return worker.close(timeout);
   }
 }

@@ -26,12 +26,18 @@ final class Delivery {
 
   /** The program's handler, or a wrapper around it. */
   interface Handler {
-    void handle(List<PoppedMessage> messages) throws Exception;
+    void handle(List<Job> messages) throws Exception;
   }
 
-  private final List<PoppedMessage> messages;
+  /** The constructor of {@code JobFailedException}, which is not public. */
+  interface JobFailure {
+    RuntimeException of(List<Job> jobs, Throwable cause, boolean isFinal);
+  }
+
+  private final List<Job> messages;
   private final boolean leased;
   private final Handler handler;
+  private final JobFailure jobFailure;
   private final Consumer<RuntimeException> onFailure;
   private final Consumer<HandlerVerdict> verdicts;
 
@@ -42,13 +48,15 @@ final class Delivery {
   private volatile int judged;
 
   Delivery(
-      List<PoppedMessage> messages,
+      List<Job> messages,
       Handler handler,
+      JobFailure jobFailure,
       Consumer<RuntimeException> onFailure,
       Consumer<HandlerVerdict> verdicts) {
     this.messages = messages;
-    this.leased = !messages.getFirst().leaseId().isEmpty();
+    this.leased = messages.getFirst().isLeased();
     this.handler = handler;
+    this.jobFailure = jobFailure;
     this.onFailure = onFailure;
     this.verdicts = verdicts;
   }
@@ -104,7 +112,7 @@ final class Delivery {
   }
 
   /** Gives back the message whose handler still runs, and those that would follow it. */
-  void giveBackRestTo(AckBatch acks) {
+  void giveBackRestTo(AckBody acks) {
     var spans = new HashSet<>(ended);
     for (var message : messages.subList(judged, messages.size())) {
       // In a span, one ack returns the later messages, and a second would complete the earlier.
@@ -116,7 +124,7 @@ final class Delivery {
     }
   }
 
-  private boolean completes(PoppedMessage message, BooleanSupplier stopped) {
+  private boolean completes(Job message, BooleanSupplier stopped) {
     if (!message.isCompleted() && stopped.getAsBoolean()) {
       report(message, AckStatus.RETRY, null);
       return false;
@@ -132,14 +140,14 @@ final class Delivery {
       case CancelledException _ -> report(message, AckStatus.RETRY, null);
       case PostponeException _ -> report(message, AckStatus.RETRY, failure);
       case PermanentFailureException _ ->
-          report(message, AckStatus.DEAD_LETTER, PermanentFailureException.unwrapped(failure));
+          report(message, AckStatus.DEAD_LETTER, Causes.unmarked(failure));
       default -> report(message, AckStatus.FAILED, failure);
     }
     return failure == null;
   }
 
   /** After a batch has failed, each of its messages gets a call of its own. */
-  private boolean isFinal(List<PoppedMessage> some, Throwable failure) {
+  private boolean isFinal(List<Job> some, Throwable failure) {
     var first = some.getFirst();
     return leased
         && some.size() == 1
@@ -147,25 +155,23 @@ final class Delivery {
         && (failure instanceof PermanentFailureException || first.lastAttempt());
   }
 
-  private void report(PoppedMessage message, AckStatus status, Throwable error) {
+  private void report(Job message, AckStatus status, Throwable error) {
     verdicts.accept(new HandlerVerdict(message, status, error));
   }
 
   /** Calls the handler; returns what it threw, or null. */
-  private Throwable failureOf(List<PoppedMessage> some) {
+  private Throwable failureOf(List<Job> some) {
     try {
       handler.handle(some);
       return null;
     } catch (CancelledException e) {
       return e;
     } catch (Throwable e) {
-      var thrown = HandlerVerdict.unwrapped(e);
-      if (thrown instanceof QueenClientException refusal && refusal.isIncurable()) {
-        thrown = new PermanentFailureException(refusal);
-      }
+      var thrown = Causes.unwrapped(e);
+
       if (!(leased && thrown instanceof PostponeException)) {
-        var cause = PermanentFailureException.unwrapped(thrown);
-        onFailure.accept(new JobFailedException(some, cause, isFinal(some, thrown)));
+        var cause = Causes.unmarked(thrown);
+        onFailure.accept(jobFailure.of(some, cause, isFinal(some, thrown)));
       }
       return thrown;
     } finally {

@@ -1,7 +1,5 @@
 package dev.queencell.client;
 
-import java.util.Locale;
-
 /**
  * How a queue leases its messages to consumers: a partition at a time, or each message on its own.
  * This is the queue option {@code delivery}.
@@ -17,10 +15,5 @@ public enum DeliveryMode {
   /** Many consumers work on a partition; each message has its own lease, retries and delay. */
   SHARED,
   /** A partition's messages come in order, and each has its own lease and ack. */
-  ORDERED;
-
-  /** The option's value on the wire. */
-  String word() {
-    return name().toLowerCase(Locale.ROOT);
-  }
+  ORDERED
 }

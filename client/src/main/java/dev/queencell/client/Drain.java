@@ -3,20 +3,17 @@ package dev.queencell.client;
 import java.util.ArrayList;
 import java.util.function.Consumer;
 
-/** Handles the due jobs of a queue on the calling thread; see {@link QueenClient#drain}. */
+/** Handles the due jobs of a queue on the calling thread; see {@code QueenClient.drain}. */
 final class Drain {
   /** A pop that does not wait may miss messages that the broker has yet to read. */
   private static final long WAIT_MS = 500;
 
   private Drain() {}
 
-  static void run(QueenClient client, Consumption.Settings settings, Delivery.Handler handler) {
-    var pop =
-        settings
-            .request()
-            .withDefaultBatch(JobScheduler.BATCH)
-            .ofWorker(settings.leaseSeconds())
-            .waitUpTo(WAIT_MS);
+  static void run(WorkerSettings settings) {
+    var requests = new ConsumerRequests(settings.requests());
+    var pop = settings.pop().withDefaultBatch(JobScheduler.BATCH);
+    var poll = pop.ofWorker(settings.leaseSeconds()).waitUpTo(WAIT_MS);
     var assertions = new ArrayList<AssertionError>();
     Consumer<RuntimeException> onFailure =
         failure -> {
@@ -25,12 +22,15 @@ final class Drain {
           }
           settings.onFailure().accept(failure);
         };
-    for (var popped = client.pop(pop); !popped.isEmpty(); popped = client.pop(pop)) {
-      var jobs = popped.handledBy(client.completions, () -> false).messages();
+    for (var popped = requests.pop(poll, null);
+        popped.size() > 0;
+        popped = requests.pop(poll, null)) {
+      var jobs = Job.allOf(popped, () -> false);
       var verdicts = new ArrayList<HandlerVerdict>();
-      new Delivery(jobs, handler, onFailure, verdicts::add).oneByOne(() -> !assertions.isEmpty());
-      var acks = HandlerVerdict.acksOf(pop.groupName(), verdicts);
-      boolean isAcked = acks.size() == 0 || client.ack(acks).allSucceeded();
+      new Delivery(jobs, settings.handler(), settings.jobFailure(), onFailure, verdicts::add)
+          .oneByOne(() -> !assertions.isEmpty());
+      var acks = HandlerVerdict.acksOf(pop.group(), verdicts);
+      boolean isAcked = acks.size() == 0 || requests.ack(acks).allSucceeded();
       if (!assertions.isEmpty()) {
         throw assertions.getFirst();
       }

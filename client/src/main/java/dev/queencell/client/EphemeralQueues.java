@@ -141,7 +141,7 @@ public final class EphemeralQueues {
   public List<Acked> ack(Pop pop, List<Message> messages, AckStatus status) {
     var acks =
         messages.stream()
-            .map(message -> Map.of("id", message.id(), "status", status.word()))
+            .map(message -> Map.of("id", message.id(), "status", AckBody.word(status)))
             .toList();
     return post("ack", Map.of("queue", pop.queue(), "group", pop.group(), "acks", acks)).results();
   }

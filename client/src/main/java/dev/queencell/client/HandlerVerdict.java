@@ -5,8 +5,6 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 
 /**
@@ -14,25 +12,18 @@ import java.util.stream.Collectors;
  *
  * @param error null for a message that was completed, or is given back without having run
  */
-record HandlerVerdict(PoppedMessage message, AckStatus status, Throwable error) {
+record HandlerVerdict(Job message, AckStatus status, Throwable error) {
   private static final int FRAMES_MAX = 5;
 
-  /** What a handler has thrown, without the wrappers that futures put around it. */
-  static Throwable unwrapped(Throwable thrown) {
-    boolean isWrapper =
-        thrown instanceof CompletionException || thrown instanceof ExecutionException;
-    return isWrapper && thrown.getCause() != null ? unwrapped(thrown.getCause()) : thrown;
-  }
-
   /** The acks for these verdicts, which may be none. */
-  static AckBatch acksOf(String group, List<HandlerVerdict> verdicts) {
-    var acks = new AckBatch(group);
+  static AckBody acksOf(String group, List<HandlerVerdict> verdicts) {
+    var acks = new AckBody(group);
     verdicts.stream().filter(HandlerVerdict::needsAck).forEach(each -> each.addTo(acks));
     return acks;
   }
 
   /** Adds the acks for verdicts of one pop, in which a completed span needs only its last. */
-  static void addAll(List<HandlerVerdict> verdicts, AckBatch acks) {
+  static void addAll(List<HandlerVerdict> verdicts, AckBody acks) {
     if (verdicts.stream().allMatch(each -> each.status == AckStatus.COMPLETED)) {
       acks.complete(verdicts.stream().map(HandlerVerdict::message).toList());
     } else {
@@ -45,13 +36,13 @@ record HandlerVerdict(PoppedMessage message, AckStatus status, Throwable error) 
     return !message.isCompleted();
   }
 
-  void addTo(AckBatch acks) {
+  void addTo(AckBody acks) {
     if (status == AckStatus.RETRY && error == null) {
       acks.giveBack(message);
     } else if (status == AckStatus.RETRY && error instanceof PostponeException postponed) {
       acks.postpone(message, postponed.delay());
     } else if (status == AckStatus.COMPLETED || status == AckStatus.RETRY) {
-      acks.add(message, status);
+      acks.add(message, status, null);
     } else {
       var delay = error instanceof RetryLaterException later ? later.delay() : null;
       acks.addAlone(message, status, errorText(), delay);

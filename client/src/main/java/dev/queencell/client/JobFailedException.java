@@ -18,7 +18,7 @@ public final class JobFailedException extends IllegalStateException {
   /**
    * @param isFinal whether the failure makes the job a dead letter
    */
-  JobFailedException(List<PoppedMessage> jobs, Throwable cause, boolean isFinal) {
+  JobFailedException(List<? extends MessageRow> jobs, Throwable cause, boolean isFinal) {
     super(
         "job %s%s of queue %s failed on attempt %d%s: %s"
             .formatted(

@@ -24,7 +24,7 @@ final class JobScheduler {
 
   static final int BATCH_OF_BATCH_HANDLER = 200;
 
-  private final PopRequest request;
+  private final PopQuery request;
   private final boolean splitsPops;
   private final Prefetch prefetch;
   private final LongConsumer timer;
@@ -60,7 +60,7 @@ final class JobScheduler {
    * @param splitsPops false where each thread has pops of its own, as for a handler of batches
    * @param timer calls {@link #takeLate} after this many nanoseconds
    */
-  JobScheduler(PopRequest request, boolean splitsPops, Prefetch prefetch, LongConsumer timer) {
+  JobScheduler(PopQuery request, boolean splitsPops, Prefetch prefetch, LongConsumer timer) {
     this.request = request;
     this.splitsPops = splitsPops;
     this.prefetch = prefetch;
@@ -123,7 +123,7 @@ final class JobScheduler {
   // The poller's side.
 
   /** Waits until a pop may leave; null once closed. Call {@link #popped} after it, in any case. */
-  PopRequest nextPop() {
+  PopQuery nextPop() {
     lock.lock();
     try {
       while (!mayPop() && !closed) {
@@ -165,7 +165,7 @@ final class JobScheduler {
     return buffer.jobs() + followingJobs;
   }
 
-  private PopRequest sized(int free) {
+  private PopQuery sized(int free) {
     if (mode == null) {
       return request.atMost("batch", 1);
     }
@@ -197,7 +197,7 @@ final class JobScheduler {
   }
 
   /** Ends a pop, and queues the lanes that were made of its result. */
-  void popped(PopRequest pop, PopResult result, List<Lane> lanes) {
+  void popped(PopQuery pop, PopResponse result, List<Lane> lanes) {
     var seen = lanes.isEmpty() ? null : splitsPops ? result.mode() : DeliveryMode.SPAN;
     boolean isAllowed = splitsPops && !isolating && !lanes.isEmpty() && result.allowsPrefetch();
     lock.lock();

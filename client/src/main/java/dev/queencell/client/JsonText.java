@@ -16,6 +16,14 @@ record JsonText(byte[] bytes) {
   private static final long ONES = 0x0101010101010101L;
   private static final long HIGH_BITS = 0x8080808080808080L;
 
+  /** An open quote or bracket would reach into the next message; the server checks the rest. */
+  static byte[] requireOneValue(byte[] payload) {
+    if (!new JsonText(payload).isOneValue()) {
+      throw new IllegalArgumentException("the payload is not one JSON value");
+    }
+    return payload;
+  }
+
   /** Whether the text is one value, with nothing but white space around it. */
   boolean isOneValue() {
     try {

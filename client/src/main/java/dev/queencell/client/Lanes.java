@@ -11,8 +11,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Splits the messages of a pop into lanes, which may run in parallel, and says how each is handled
@@ -23,29 +21,28 @@ import org.slf4j.LoggerFactory;
  * or the handler takes batches, a lane's acks are sent together, or at a stop. Thread-safe.
  */
 final class Lanes {
-  private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
   private static final long GIVE_BACK_DELAY_MS = 5_000;
 
   private final WorkerParts worker;
   private final OverdueCalls overdue;
   private final boolean oneByOne;
 
-  Lanes(WorkerParts worker, boolean oneByOne) {
+  Lanes(WorkerParts worker) {
     this.worker = worker;
     this.overdue = worker.handler.overdue;
-    this.oneByOne = oneByOne;
+    this.oneByOne = worker.settings.oneByOne();
   }
 
   /** Starts to renew the pop's lease. For a suspect, this waits until the worker is idle. */
-  List<Lane> of(PopResult result, long sentNanos) {
-    var popped = result.handledBy(worker.client.completions, worker::isStopped);
-    var lease = renew(popped, sentNanos);
-    boolean isLeased = !popped.leaseId().isEmpty();
-    var messages = isLeased ? withoutOverduePartitions(popped, lease) : popped.messages();
+  List<Lane> of(PopResponse popped, long sentNanos) {
+    var jobs = Job.allOf(popped, worker::isStopped);
+    var lease = renew(popped.leaseId(), jobs, sentNanos);
+    boolean isLeased = jobs.getFirst().isLeased();
+    var messages = isLeased ? withoutOverduePartitions(jobs, lease) : jobs;
     if (messages.isEmpty()) {
       return List.of();
     }
-    boolean hasSuspect = messages.stream().anyMatch(PoppedMessage::isSuspect);
+    boolean hasSuspect = messages.stream().anyMatch(Job::isSuspect);
     if (isLeased && (hasSuspect || worker.scheduler.isIsolating())) {
       return isolated(messages, lease);
     }
@@ -63,16 +60,16 @@ final class Lanes {
     return List.copyOf(lanes);
   }
 
-  private Renewal renew(PopResult popped, long sentNanos) {
+  private Renewal renew(String leaseId, List<Job> jobs, long sentNanos) {
     int seconds = worker.settings.leaseSeconds();
-    IntSupplier extend = () -> worker.client.extendLease(popped.leaseId(), seconds);
+    IntSupplier extend = () -> worker.requests.extendLease(leaseId, seconds);
     return new Renewal(
-        extend, popped, sentNanos, seconds, worker.timers, System::nanoTime, worker::report);
+        extend, jobs, sentNanos, seconds, worker.timers, System::nanoTime, worker::report);
   }
 
   /** Each message without order, and the others by partition. */
-  private static Collection<List<PoppedMessage>> independentParts(List<PoppedMessage> messages) {
-    var parts = new LinkedHashMap<Object, List<PoppedMessage>>();
+  private static Collection<List<Job>> independentParts(List<Job> messages) {
+    var parts = new LinkedHashMap<Object, List<Job>>();
     for (var message : messages) {
       Object key = message.delivery() == DeliveryMode.SHARED ? message : message.partitionId();
       parts.computeIfAbsent(key, _ -> new ArrayList<>(1)).add(message);
@@ -81,11 +78,11 @@ final class Lanes {
   }
 
   /** A thread gets several partitions only if the request has named more than there are threads. */
-  private static Collection<List<PoppedMessage>> deal(List<PoppedMessage> messages, int threads) {
+  private static Collection<List<Job>> deal(List<Job> messages, int threads) {
     if (threads == 1) {
       return List.of(messages);
     }
-    var hands = new LinkedHashMap<Integer, List<PoppedMessage>>();
+    var hands = new LinkedHashMap<Integer, List<Job>>();
     int dealt = 0;
     for (var part : independentParts(messages)) {
       hands.computeIfAbsent(dealt++ % threads, _ -> new ArrayList<>()).addAll(part);
@@ -93,7 +90,7 @@ final class Lanes {
     return hands.values();
   }
 
-  private void workAndAckTogether(List<PoppedMessage> part, Renewal lease) {
+  private void workAndAckTogether(List<Job> part, Renewal lease) {
     var hold = worker.heldAcks.begin(lease);
     var ends = endOfWork(lease);
     if (oneByOne) {
@@ -105,12 +102,12 @@ final class Lanes {
     var verdicts = hold.end();
     lease.judged(part);
     lease.settled(part.size());
-    if (!verdicts.isEmpty() && !part.getFirst().leaseId().isEmpty()) {
+    if (!verdicts.isEmpty() && part.getFirst().isLeased()) {
       put(new AckSender.Acks(verdicts, lease, 0, false));
     }
   }
 
-  private void workAndAckEach(List<PoppedMessage> part, Renewal lease) {
+  private void workAndAckEach(List<Job> part, Renewal lease) {
     Consumer<HandlerVerdict> ack =
         verdict -> {
           lease.messageJudged();
@@ -131,15 +128,15 @@ final class Lanes {
     }
   }
 
-  private void giveBack(List<PoppedMessage> part, Renewal lease) {
+  private void giveBack(List<Job> part, Renewal lease) {
     lease.judged(part);
     worker.ackSender.add(new AckSender.Acks(givenBack(part), lease, part.size(), false));
   }
 
-  private List<HandlerVerdict> givenBack(List<PoppedMessage> messages) {
+  private List<HandlerVerdict> givenBack(List<Job> messages) {
     var verdicts = new ArrayList<HandlerVerdict>();
     if (!messages.isEmpty()) {
-      new Delivery(messages, worker.handler, worker::report, verdicts::add).oneByOne(() -> true);
+      newDelivery(messages, verdicts::add).oneByOne(() -> true);
     }
     return verdicts;
   }
@@ -148,20 +145,25 @@ final class Lanes {
     return () -> worker.isStopped() || lease.isLost() || overdue.holdsCallingThread();
   }
 
-  private Delivery delivery(List<PoppedMessage> messages, Consumer<HandlerVerdict> verdicts) {
-    var delivery = new Delivery(messages, worker.handler, worker::report, verdicts);
+  private Delivery delivery(List<Job> messages, Consumer<HandlerVerdict> verdicts) {
+    var delivery = newDelivery(messages, verdicts);
     ((LoopThread) Thread.currentThread()).delivery = delivery;
     return delivery;
   }
 
+  private Delivery newDelivery(List<Job> messages, Consumer<HandlerVerdict> verdicts) {
+    return new Delivery(
+        messages, worker.handler, worker.settings.jobFailure(), worker::report, verdicts);
+  }
+
   // Partitions whose handler has outlasted its time limit.
 
-  private List<PoppedMessage> withoutOverduePartitions(PopResult popped, Renewal lease) {
-    if (!overdue.holdsPartitionOfAny(popped.messages())) {
-      return popped.messages();
+  private List<Job> withoutOverduePartitions(List<Job> popped, Renewal lease) {
+    if (!overdue.holdsPartitionOfAny(popped)) {
+      return popped;
     }
-    var free = new ArrayList<PoppedMessage>(popped.size());
-    for (var part : independentParts(popped.messages())) {
+    var free = new ArrayList<Job>(popped.size());
+    for (var part : independentParts(popped)) {
       var release = overdue.releaseOf(part.getFirst());
       if (release == null) {
         free.addAll(part);
@@ -176,8 +178,7 @@ final class Lanes {
    * Keeps messages leased until an overdue call releases their partition, or for a few seconds.
    * Given back at once, they would come again with every pop.
    */
-  private void giveBackLater(
-      List<PoppedMessage> part, Renewal lease, CompletableFuture<Void> release) {
+  private void giveBackLater(List<Job> part, Renewal lease, CompletableFuture<Void> release) {
     var hold = worker.heldAcks.begin(lease);
     givenBack(part).forEach(hold::add);
     lease.judged(part);
@@ -199,8 +200,8 @@ final class Lanes {
    * counts against that one alone. The rest is given back, and so is all that arrives meanwhile.
    * While the process runs another suspect, this one is given back too, and the poller pauses.
    */
-  private List<Lane> isolated(List<PoppedMessage> messages, Renewal lease) {
-    var first = messages.stream().filter(PoppedMessage::isSuspect).findFirst();
+  private List<Lane> isolated(List<Job> messages, Renewal lease) {
+    var first = messages.stream().filter(Job::isSuspect).findFirst();
     var slot = first.flatMap(_ -> SuspectSlot.OF_PROCESS.tryTake());
     if (slot.isEmpty()) {
       try (lease) {
@@ -226,13 +227,12 @@ final class Lanes {
     return List.of(new Lane(suspects.size(), () -> workAlone(suspects, lease, isolation), null));
   }
 
-  private void workAlone(
-      List<PoppedMessage> suspects, Renewal lease, CompletableFuture<Void> isolation) {
+  private void workAlone(List<Job> suspects, Renewal lease, CompletableFuture<Void> isolation) {
     if (isolation.isDone()) { // All threads were in long jobs until the slot was released.
       giveBack(suspects, lease);
       return;
     }
-    LOG.warn(
+    WorkerSettings.LOG.warn(
         "job {} of queue {} runs alone, because it may have crashed a worker",
         suspects.getFirst().transactionId(),
         suspects.getFirst().queue());

@@ -47,16 +47,22 @@ public record Message<T extends @Nullable Object>(T payload, PoppedMessage poppe
   /** The same for a message whose follow-ups go to this sender. */
   static <T extends @Nullable Object> Message<T> of(
       NewMessage sent, Codec<T> codec, int attempt, boolean lastAttempt, Sender followUps) {
-    var json = new JsonBytes(0).asciiText("{\"messages\":[{\"partition\":");
-    json.string(Lane.Key.of(sent.queue, sent.partition).partition());
-    json.asciiText(",\"transactionId\":").string(sent.identified().transactionId);
-    json.asciiText(",\"deliveryAttempt\":" + attempt).raw(sent.optionalFields());
-    json.asciiText(",\"lastAttempt\":" + lastAttempt);
-    json.asciiText(",\"data\":").raw(sent.payload()).asciiText("}]}");
+    var fields =
+        Map.of(
+            "partition",
+            sent.partitionOrDefault(),
+            "transactionId",
+            sent.identified().transactionId,
+            "deliveryAttempt",
+            attempt,
+            "lastAttempt",
+            lastAttempt,
+            "headers",
+            sent.headers());
+    var job =
+        Job.allOf(PopResponse.ofOne(sent.queue, fields, sent.payload()), () -> false).getFirst();
     var popped =
-        PopResult.parse(json.toArray(), new PopOrigin(sent.queue, ""))
-            .handledBy((job, next, state) -> followUps.sendAll(next), () -> false)
-            .message(0);
+        new PoppedMessage(job, (_, next, _) -> job.complete(() -> followUps.sendAll(next)));
     try {
       return new Message<>(popped.decode(codec), popped);
     } catch (IOException e) {
@@ -120,7 +126,11 @@ public record Message<T extends @Nullable Object>(T payload, PoppedMessage poppe
    * @throws IllegalStateException at a second call, and for a job that has no lease
    */
   public void complete(List<NewMessage> followUps, Riders state) {
-    popped.complete(followUps, state);
+    if (popped.completer == null) {
+      throw new IllegalStateException(
+          "only a worker's handler can complete its job; a target's job has no lease");
+    }
+    popped.completer.complete(popped, followUps, state);
   }
 
   /**
@@ -128,7 +138,8 @@ public record Message<T extends @Nullable Object>(T payload, PoppedMessage poppe
    * follow-ups to its own transactions with it.
    */
   public Message<T> completingWith(BiConsumer<List<NewMessage>, Riders> completion) {
-    return new Message<>(payload, popped.completingWith(completion));
+    var other = new PoppedMessage(popped.row, (_, next, state) -> completion.accept(next, state));
+    return new Message<>(payload, other);
   }
 
   /**

@@ -89,16 +89,11 @@ public final class NewMessage {
   }
 
   private static <T extends @Nullable Object> byte[] encode(Codec<T> codec, T value) {
-    byte[] payload;
     try {
-      payload = codec.encode(value);
+      return JsonText.requireOneValue(codec.encode(value));
     } catch (IOException e) {
       throw new IllegalArgumentException("the payload can't be encoded: " + e.getMessage(), e);
     }
-    if (!new JsonText(payload).isOneValue()) {
-      throw new IllegalArgumentException("the payload is not one JSON value");
-    }
-    return payload;
   }
 
   public @Nullable String partition() {
@@ -167,7 +162,7 @@ public final class NewMessage {
    */
   public NewMessage checked() {
     MessageLimits.checkName("the queue's name", queue);
-    MessageLimits.checkName("the partition's name", Lane.Key.of(queue, partition).partition());
+    MessageLimits.checkName("the partition's name", partitionOrDefault());
     MessageLimits.checkId(hasId() ? transactionId : "");
     MessageLimits.checkHeaders(headers);
     MessageLimits.checkPayload(payload());
@@ -181,6 +176,21 @@ public final class NewMessage {
   /** The payload's JSON. */
   public byte[] json() {
     return payload().clone();
+  }
+
+  PendingMessage pending(long timeoutMs) {
+    return new PendingMessage(
+        queue,
+        partition,
+        transactionId,
+        payload(),
+        optionalFields(),
+        timeoutMs,
+        SendException::new);
+  }
+
+  String partitionOrDefault() {
+    return PushBody.partitionOrDefault(partition);
   }
 
   boolean hasId() {

@@ -2,7 +2,7 @@ package dev.queencell.client;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
-import dev.queencell.client.Lane.Message;
+import dev.queencell.client.SendException.Reason;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -59,11 +59,16 @@ final class Outbox {
   /**
    * Waits for buffer space and queues the message; a message of a halted partition fails at once.
    */
-  void add(Lane.Key key, Message message) throws InterruptedException {
+  void add(PendingMessage message) throws InterruptedException {
+    if (message.sizeBytes > options.bufferBytes()) {
+      throw new IllegalArgumentException(
+          "the message needs %d bytes; bufferBytes is %d"
+              .formatted(message.sizeBytes, options.bufferBytes()));
+    }
     lock.lock();
     try {
       awaitCapacity(message);
-      var lane = lanes.computeIfAbsent(key, Lane::new);
+      var lane = lanes.computeIfAbsent(message.key, Lane::new);
       message.lane = lane;
       if (lane.halt != null) {
         message.failAsHalted();
@@ -91,29 +96,26 @@ final class Outbox {
     }
   }
 
-  private void awaitCapacity(Message message) throws InterruptedException {
+  private void awaitCapacity(PendingMessage message) throws InterruptedException {
     long leftNanos = MILLISECONDS.toNanos(message.timeoutMs);
     while (!closed && message.sizeBytes > options.bufferBytes() - usedBytes) {
       if (completing.contains(Thread.currentThread())) {
         // Only the lanes that this thread holds may be able to free buffer space, so it can't wait.
         if (usedBytes + message.sizeBytes - options.bufferBytes() > options.bufferBytes()) {
-          throw noCapacity(message, "the buffer and its reserve for callbacks are full");
+          throw message.withdraw(
+              Reason.TIMED_OUT, "the buffer and its reserve for callbacks are full");
         }
         return;
       }
       if (leftNanos <= 0) {
-        throw noCapacity(message, "the buffer stayed full for " + message.timeoutMs + " ms");
+        throw message.withdraw(
+            Reason.TIMED_OUT, "the buffer stayed full for " + message.timeoutMs + " ms");
       }
       leftNanos = hurry(leftNanos);
     }
     if (closed) {
       throw new IllegalStateException("the producer is closed");
     }
-  }
-
-  private static SendException noCapacity(Message message, String text) {
-    return new SendException(
-        SendException.Reason.TIMED_OUT, text, null, message.transactionId, false);
   }
 
   @SuppressWarnings("WaitNotInLoop") // the callers loop
@@ -130,7 +132,7 @@ final class Outbox {
   /**
    * Waits until a push is due and returns its messages, lane by lane; empty once all are completed.
    */
-  List<Message> take() throws InterruptedException {
+  List<PendingMessage> take() throws InterruptedException {
     lock.lock();
     try {
       while (!pending.isEmpty()) {
@@ -155,8 +157,8 @@ final class Outbox {
     }
   }
 
-  private List<Message> gather() {
-    var batch = new ArrayList<Message>();
+  private List<PendingMessage> gather() {
+    var batch = new ArrayList<PendingMessage>();
     long bytes = 0;
     while (!ready.isEmpty() && fits(ready.getFirst(), batch.size(), bytes)) {
       var lane = ready.removeFirst();
@@ -181,11 +183,11 @@ final class Outbox {
    * Frees a push's slot and the memory of its settled messages, whose futures this thread completes
    * next.
    */
-  void pushEnded(List<Message> batch, long tookNanos) {
+  void pushEnded(List<PendingMessage> batch, long tookNanos) {
     lock.lock();
     try {
       pushes--;
-      window.ended(Message.sizeBytes(batch), tookNanos);
+      window.ended(PendingMessage.sizeBytes(batch), tookNanos);
       if (batch.getFirst().isAwaited) {
         returning.released(batch.size(), tookNanos, System.nanoTime());
       }
@@ -201,7 +203,7 @@ final class Outbox {
   }
 
   /** Takes back all that a push took of some lanes; unsettled messages are first in line again. */
-  void giveBack(List<Message> messages) {
+  void giveBack(List<PendingMessage> messages) {
     lock.lock();
     try {
       completing.remove(Thread.currentThread());
@@ -238,7 +240,8 @@ final class Outbox {
   }
 
   /** Lets a halted partition begin a new lane; the old lane's messages still fail. */
-  void resume(Lane.Key key) {
+  void resume(String queue, String partition) {
+    var key = new Lane.Key(queue, partition);
     lock.lock();
     try {
       lanes.computeIfPresent(key, (same, lane) -> lane.halt == null ? lane : null);

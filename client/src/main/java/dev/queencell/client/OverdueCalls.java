@@ -41,11 +41,11 @@ final class OverdueCalls {
   }
 
   /** Records that the calling thread's handler keeps running until {@code end}. */
-  synchronized void add(List<PoppedMessage> batch, Duration limit, CompletableFuture<Void> end) {
+  synchronized void add(List<Job> batch, Duration limit, CompletableFuture<Void> end) {
     var partitions =
         batch.stream()
             .filter(message -> message.delivery() != DeliveryMode.SHARED)
-            .map(PoppedMessage::partitionId)
+            .map(Job::partitionId)
             .collect(Collectors.toSet());
     var release =
         maxOverdue == 0
@@ -92,7 +92,7 @@ final class OverdueCalls {
   }
 
   /** When an overdue call releases this message's partition; null if none holds it. */
-  CompletableFuture<Void> releaseOf(PoppedMessage message) {
+  CompletableFuture<Void> releaseOf(Job message) {
     for (var call : calls) {
       if (!call.release.isDone() && call.partitions.contains(message.partitionId())) {
         return call.release;
@@ -101,7 +101,7 @@ final class OverdueCalls {
     return null;
   }
 
-  boolean holdsPartitionOfAny(List<PoppedMessage> messages) {
+  boolean holdsPartitionOfAny(List<Job> messages) {
     return !calls.isEmpty() && messages.stream().anyMatch(message -> releaseOf(message) != null);
   }
 

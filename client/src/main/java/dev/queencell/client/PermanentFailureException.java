@@ -19,13 +19,4 @@ public final class PermanentFailureException extends RuntimeException {
   public PermanentFailureException(Throwable cause) {
     super(null, cause);
   }
-
-  /** The exception that {@code thrown} only marks as permanent, or else {@code thrown}. */
-  static Throwable unwrapped(Throwable thrown) {
-    boolean onlyMarks =
-        thrown instanceof PermanentFailureException
-            && thrown.getMessage() == null
-            && thrown.getCause() != null;
-    return onlyMarks ? thrown.getCause() : thrown;
-  }
 }

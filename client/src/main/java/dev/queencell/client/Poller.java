@@ -19,15 +19,15 @@ final class Poller {
   private int failuresInARow;
   private long poppedNanos = System.nanoTime();
 
-  Poller(WorkerParts worker, Lanes lanes) {
+  Poller(WorkerParts worker) {
     this.worker = worker;
-    this.lanes = lanes;
+    lanes = new Lanes(worker);
   }
 
   /** Pops until the worker stops. */
   void run() {
     for (var pop = nextPop(); pop != null; pop = nextPop()) {
-      var popped = PopResult.EMPTY;
+      var popped = PopResponse.EMPTY;
       List<JobBuffer.Lane> brought = List.of();
       try {
         long sentNanos = System.nanoTime();
@@ -37,7 +37,7 @@ final class Poller {
         if (popped.isUndeclaredSpan()) {
           worker.warnOfSpan();
         }
-        brought = popped.isEmpty() ? brought : lanes.of(popped, sentNanos);
+        brought = popped.size() == 0 ? brought : lanes.of(popped, sentNanos);
       } catch (RuntimeException | Error e) {
         if (!worker.isStopped()) {
           worker.report(e);
@@ -55,9 +55,8 @@ final class Poller {
     hangup.request();
   }
 
-  private PopRequest nextPop() {
-    long pauseMs =
-        worker.withinLease(Math.min(PAUSE_MS_MAX, worker.client.requests.pace().shortfallMs()));
+  private PopQuery nextPop() {
+    long pauseMs = worker.withinLease(Math.min(PAUSE_MS_MAX, worker.pace.shortfallMs()));
     if (pauseMs > 0) {
       long sinceMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - poppedNanos);
       worker.pause(pauseMs - sinceMs);
@@ -65,7 +64,7 @@ final class Poller {
     return worker.scheduler.nextPop();
   }
 
-  private PopResult send(PopRequest pop) {
+  private PopResponse send(PopQuery pop) {
     var ride = worker.ackSender.board(pop);
     try {
       return ride.acks().batch.size() == 0 ? poll(ride.pop()) : ackAndPoll(ride.acks(), ride.pop());
@@ -74,12 +73,12 @@ final class Poller {
     }
   }
 
-  private PopResult poll(PopRequest pop) {
+  private PopResponse poll(PopQuery pop) {
     if (!hangup.begin()) {
-      return PopResult.EMPTY;
+      return PopResponse.EMPTY;
     }
     try {
-      var popped = worker.client.pop(pop, hangup);
+      var popped = worker.requests.pop(pop, hangup);
       worker.pollFailure = null;
       return popped;
     } catch (RuntimeException e) {
@@ -91,11 +90,11 @@ final class Poller {
   }
 
   /** If the pop fails, the next {@link #poll} meets the same error and reports it. */
-  private PopResult ackAndPoll(AckSender.Load acks, PopRequest pop) {
+  private PopResponse ackAndPoll(AckSender.Load acks, PopQuery pop) {
     Throwable thrown = null;
-    AckAndPopResult result = null;
+    ConsumerRequests.AckedPop result = null;
     try {
-      result = hangup.begin() ? worker.client.ackAndPop(acks.batch, pop, hangup) : null;
+      result = hangup.begin() ? worker.requests.ackAndPop(acks.batch, pop, hangup) : null;
     } catch (RuntimeException | Error e) {
       thrown = e;
     } finally {
@@ -114,6 +113,6 @@ final class Poller {
       worker.report(thrown);
     }
     acks.sendAlone(thrown instanceof QueenException e && e.outcomeUnknown());
-    return PopResult.EMPTY;
+    return PopResponse.EMPTY;
   }
 }

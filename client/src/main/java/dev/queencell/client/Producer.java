@@ -1,18 +1,10 @@
 package dev.queencell.client;
 
-import dev.queencell.client.Lane.Message;
-import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,43 +33,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Producer implements AutoCloseable {
   private static final byte[] NO_FIELDS = {};
-  private static final long BACKOFF_NANOS = 500_000_000;
-  static final long PACE_MS_MAX = 1_000;
 
-  /** A push of more messages uses its request well, so the next one does not wait. */
-  private static final int PACED_MESSAGES_MAX = 50;
-
-  private final long bufferBytes;
   private final long timeoutMs;
   private final boolean hasDefaultTimeout;
-  private final LongSupplier shortfallMs;
-  private final Outbox outbox;
-  private final BatchSender sender;
-  private final Instrumentation instrumentation;
-  private final Function<Type, Codec<Object>> codecs;
+  private final ClientContext context;
+  private final Dispatcher dispatcher;
 
-  /**
-   * Has a thread only while it has messages.
-   *
-   * @param shortfallMs that of a {@link RatePace}
-   * @param hasDefaultTimeout whether progress restarts the delivery timeout
-   */
-  Producer(
-      BatchSender.Push push,
-      LongSupplier shortfallMs,
-      ProducerOptions options,
-      boolean hasDefaultTimeout,
-      Instrumentation instrumentation,
-      Function<Type, Codec<Object>> codecs) {
-    this.codecs = codecs;
-    this.instrumentation = instrumentation;
-    bufferBytes = options.bufferBytes();
-    timeoutMs = options.deliveryTimeoutMs();
+  /** With {@code hasDefaultTimeout}, progress restarts the delivery timeout. */
+  Producer(ClientContext context, ProducerOptions options, boolean hasDefaultTimeout) {
+    this.context = context;
     this.hasDefaultTimeout = hasDefaultTimeout;
-    this.shortfallMs = shortfallMs;
-    outbox =
-        new Outbox(options, () -> Thread.ofVirtual().name("queen-producer").start(this::dispatch));
-    sender = new BatchSender(push);
+    timeoutMs = options.deliveryTimeoutMs();
+    dispatcher = new Dispatcher(context.requests(), options, false);
   }
 
   /** Sends a message under a transaction id that the producer makes. */
@@ -103,8 +70,12 @@ public final class Producer implements AutoCloseable {
   public CompletableFuture<Receipt> send(
       String queue, @Nullable String partition, @Nullable String transactionId, byte[] payload)
       throws InterruptedException {
-    if (instrumentation.equals(Instrumentation.NONE)) {
-      return enqueue(Lane.Key.of(queue, partition), transactionId, payload.clone(), NO_FIELDS);
+    if (context.instrumentation().equals(Instrumentation.NONE)) {
+      var json = JsonText.requireOneValue(payload.clone());
+      return dispatcher.send(
+          new PendingMessage(
+              queue, partition, transactionId, json, NO_FIELDS, timeoutMs, SendException::new),
+          hasDefaultTimeout);
     }
     return send(
         NewMessage.of(queue, Codec.JSON_BYTES, payload)
@@ -114,15 +85,10 @@ public final class Producer implements AutoCloseable {
 
   /** Sends a message that may have headers and a delay, and fails like the other sends. */
   public CompletableFuture<Receipt> send(NewMessage message) throws InterruptedException {
-    var watched = instrumentation.sending(message.queue);
+    var watched = context.instrumentation().sending(message.queue);
     try {
-      var fields = message.headers(watched.headers()).optionalFields();
-      var future =
-          enqueue(
-              Lane.Key.of(message.queue, message.partition),
-              message.transactionId,
-              message.encoded(codecs).payload(),
-              fields);
+      var ready = message.headers(watched.headers()).encoded(context.codecs());
+      var future = dispatcher.send(ready.pending(timeoutMs), hasDefaultTimeout);
       var ignored = future.whenComplete((receipt, failure) -> watched.end(failure));
       return future;
     } catch (InterruptedException | RuntimeException e) {
@@ -131,34 +97,10 @@ public final class Producer implements AutoCloseable {
     }
   }
 
-  /**
-   * Sends a message that halts no partition, and withdraws it at a timeout or an interrupt.
-   *
-   * @param isDefaultWait whether the wait restarts whenever another message is stored
-   */
-  Receipt sendAndWait(NewMessage sent, long waitMs, boolean isDefaultWait) {
-    var key = Lane.Key.of(sent.queue, sent.partition);
-    var payload = sent.encoded(codecs).payload();
-    var message = new Message(key, sent.transactionId, payload, sent.optionalFields(), waitMs);
-    message.isAwaited = true;
-    message.progressNanos = isDefaultWait ? sender::storedNanos : null;
-    try {
-      enqueue(key, message);
-      return awaitReceipt(message);
-    } catch (ExecutionException e) {
-      throw (SendException) e.getCause().fillInStackTrace();
-    } catch (TimeoutException e) {
-      throw message.withdraw(
-          SendException.Reason.TIMED_OUT, sent.queue + ": not delivered in " + waitMs + " ms");
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw message.withdraw(SendException.Reason.ABORTED, sent.queue + ": interrupted");
-    }
-  }
-
   /** Sends these messages and no further ones; see {@link QueenClient#sendAll}. */
   List<Receipt> sendAllAndClose(List<NewMessage> messages) {
-    var identified = messages.stream().map(each -> each.encoded(codecs).identified()).toList();
+    var identified =
+        messages.stream().map(each -> each.encoded(context.codecs()).identified()).toList();
     var futures = new ArrayList<CompletableFuture<Receipt>>();
     SendException failure;
     try {
@@ -184,50 +126,9 @@ public final class Producer implements AutoCloseable {
             .toList());
   }
 
-  private static Receipt awaitReceipt(Message message)
-      throws InterruptedException, ExecutionException, TimeoutException {
-    while (true) {
-      try {
-        return message.future.get(message.leftMs(System.nanoTime()), TimeUnit.MILLISECONDS);
-      } catch (TimeoutException e) {
-        if (message.leftMs(System.nanoTime()) <= 0) {
-          throw e;
-        }
-      }
-    }
-  }
-
-  private CompletableFuture<Receipt> enqueue(
-      Lane.Key key, String transactionId, byte[] payload, byte[] optionalFields)
-      throws InterruptedException {
-    var message =
-        new Message(
-            key,
-            "".equals(transactionId) ? null : transactionId,
-            payload,
-            optionalFields,
-            timeoutMs);
-    message.progressNanos = hasDefaultTimeout ? sender::storedNanos : null;
-    enqueue(key, message);
-    return message.future;
-  }
-
-  private void enqueue(Lane.Key key, Message message) throws InterruptedException {
-    if (message.sizeBytes > bufferBytes) {
-      throw new IllegalArgumentException(
-          "the message needs %d bytes; bufferBytes is %d"
-              .formatted(message.sizeBytes, bufferBytes));
-    }
-    // An open quote or bracket would reach into the next message; the server checks the rest.
-    if (!new JsonText(message.payload).isOneValue()) {
-      throw new IllegalArgumentException("the payload is not one JSON value");
-    }
-    outbox.add(key, message);
-  }
-
   /** Lets a halted partition take messages again. Those that were sent before still fail. */
   public void resume(String queue, @Nullable String partition) {
-    outbox.resume(Lane.Key.of(queue, partition));
+    dispatcher.outbox.resume(queue, partition);
   }
 
   /**
@@ -236,56 +137,24 @@ public final class Producer implements AutoCloseable {
    * @throws IllegalStateException in a callback of this producer
    */
   public void flush() throws InterruptedException {
-    if (!outbox.flush()) {
+    if (!dispatcher.outbox.flush()) {
       throw new IllegalStateException("flush in a callback would wait for itself");
     }
   }
 
   /** Push requests so far, retries included. */
   public long requests() {
-    return sender.requests();
+    return dispatcher.pushes();
   }
 
   /** Refuses further sends and flushes. An interrupt ends the wait, and the pushes go on. */
   @Override
   public void close() {
-    outbox.close();
+    dispatcher.outbox.close();
     try {
-      outbox.flush();
+      dispatcher.outbox.flush();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  private void dispatch() {
-    try {
-      for (var next = outbox.take(); !next.isEmpty(); next = outbox.take()) {
-        var batch = next;
-        Thread.ofVirtual().name("queen-push").start(() -> push(batch));
-        long paceMs = batch.size() > PACED_MESSAGES_MAX ? 0 : shortfallMs.getAsLong();
-        if (paceMs > 0) {
-          // A lone sender gains no larger batch by waiting.
-          Thread.sleep(Math.min(PACE_MS_MAX, batch.size() == 1 ? paceMs / 2 : paceMs));
-        }
-      }
-    } catch (InterruptedException e) {
-      throw new IllegalStateException("the producer's own thread was interrupted", e);
-    }
-  }
-
-  private void push(List<Message> batch) {
-    long beganNanos = System.nanoTime();
-    var backingOff = sender.deliver(batch);
-    outbox.pushEnded(batch, System.nanoTime() - beganNanos);
-    batch.forEach(Message::completeFuture);
-    if (backingOff.isEmpty()) {
-      outbox.giveBack(batch);
-      return;
-    }
-    outbox.giveBack(batch.stream().filter(m -> !backingOff.contains(m.lane)).toList());
-    var heldBack = batch.stream().filter(m -> backingOff.contains(m.lane)).toList();
-    heldBack.forEach(Message::ignoreProgress);
-    LockSupport.parkNanos(BACKOFF_NANOS);
-    outbox.giveBack(heldBack);
   }
 }

@@ -1,6 +1,5 @@
 package dev.queencell.client;
 
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,22 +7,16 @@ import org.jspecify.annotations.Nullable;
  * after {@link #clear()}; not thread-safe.
  */
 public final class PushBatch extends Batch {
-  private static final byte[] OPEN = JsonBytes.ascii("{\"items\":[");
-  private static final byte[] QUEUE = JsonBytes.ascii("{\"queue\":");
 
-  /** The start of the last item, which most items share with the one before. */
-  private final JsonBytes address = new JsonBytes(64);
-
-  private String lastQueue;
-  private String lastPartition;
+  private final PushBody body = (PushBody) items;
 
   public PushBatch() {
-    super(OPEN);
+    super(new PushBody());
   }
 
   /** Reserves capacity for this many more bytes of items; a batch otherwise grows by doubling. */
   public PushBatch withRoomFor(int bytes) {
-    reserve(bytes);
+    body.json.reserve(bytes);
     return this;
   }
 
@@ -42,29 +35,16 @@ public final class PushBatch extends Batch {
       byte[] payload,
       int payloadOffset,
       int payloadLength) {
-    begin(queue, partition);
-    endMessage(transactionId, payload, payloadOffset, payloadLength);
+    body.begin(queue, partition);
+    body.endMessage(transactionId, payload, payloadOffset, payloadLength);
     return this;
   }
 
   /** Adds a message that may have headers and a delay. */
   public PushBatch add(NewMessage message) {
-    begin(message.queue, message.partition).raw(message.optionalFields());
+    body.begin(message.queue, message.partition).raw(message.optionalFields());
     endMessage(message);
     return this;
-  }
-
-  /** Begins an item, which {@link #endMessage} ends. */
-  JsonBytes begin(String queue, String partition) {
-    if (!queue.equals(lastQueue) || !Objects.equals(partition, lastPartition)) {
-      lastQueue = queue;
-      lastPartition = partition;
-      address.truncate(0).raw(QUEUE).string(queue);
-      if (partition != null) {
-        address.raw(PARTITION).string(partition);
-      }
-    }
-    return next().raw(address);
   }
 
   /** Adds a message with a whole array as its payload. */

@@ -13,15 +13,6 @@ public enum PushStatus {
   /** Not sent yet: it is sent if the application's transaction commits. */
   DEFERRED;
 
-  static PushStatus of(String word) {
-    return switch (word) {
-      case "queued" -> QUEUED;
-      case "duplicate" -> DUPLICATE;
-      case "buffered" -> BUFFERED;
-      default -> FAILED;
-    };
-  }
-
   /** Whether this push has stored or spooled the message; false for a duplicate. */
   public boolean accepted() {
     return this == QUEUED || this == BUFFERED;

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -29,24 +28,16 @@ import tools.jackson.databind.JsonNode;
 public final class QueenClient implements Sender, JobStates {
 
   private static final Logger LOG = LoggerFactory.getLogger(QueenClient.class);
-  private static final String PUSH = "/api/v1/push";
-  private static final String ACK = "/api/v1/ack";
-  private static final String ACK_BATCH = "/api/v1/ack/batch";
   private static final String REPLAY = "/api/v1/dlq/replay";
   private static final String QUEUES = "/api/v1/resources/queues";
 
-  /** One push at a time, so that the sends that come meanwhile share the next. */
-  private static final ProducerOptions TIMED_SENDS =
-      ProducerOptions.DEFAULTS.withLingerMs(0).withPushesMax(1);
-
   private static final RetryOn429 PATIENT = new RetryOn429(10);
 
-  final Completions completions;
+  private final ConsumerRequests consumer;
+  private final Handlers handlers;
+  private final ClientSender sender;
   final Requests requests;
   private final ClientContext context;
-
-  /** Made by the first send. */
-  private Producer timedSends;
 
   static {
     QueenClientException.initialiseSubclasses(QueenClientException.class);
@@ -60,7 +51,9 @@ public final class QueenClient implements Sender, JobStates {
       Requests requests, Instrumentation instrumentation, Function<Type, Codec<Object>> codecs) {
     this.requests = requests;
     context = new ClientContext(requests, instrumentation, codecs);
-    completions = new Completions(context);
+    sender = new ClientSender(context);
+    consumer = new ConsumerRequests(requests);
+    handlers = new Handlers(context, new Completions(context));
   }
 
   /**
@@ -128,7 +121,7 @@ public final class QueenClient implements Sender, JobStates {
    */
   @Override
   public Receipt send(NewMessage message) {
-    return sendPatiently(message, Backoff.PATIENCE);
+    return sender.send(message);
   }
 
   /**
@@ -142,7 +135,7 @@ public final class QueenClient implements Sender, JobStates {
    */
   @Override
   public List<Receipt> sendAll(List<NewMessage> messages) {
-    return producer().sendAllAndClose(messages);
+    return sender.sendAll(messages);
   }
 
   /**
@@ -155,12 +148,12 @@ public final class QueenClient implements Sender, JobStates {
    */
   @Override
   public Receipt send(NewMessage message, Duration timeout) {
-    return sendAndWait(message, timeout, false);
+    return sender.send(message, timeout);
   }
 
   @Override
   public NewMessage traced(NewMessage message) {
-    return context.observed(message.queue, message::headers);
+    return sender.traced(message);
   }
 
   /**
@@ -168,10 +161,7 @@ public final class QueenClient implements Sender, JobStates {
    */
   @Override
   public List<Future<Receipt>> offer(List<NewMessage> messages, Duration timeout) {
-    // Near the rate limit, this leaves requests to workers, and the outbox's next batch grows.
-    requests.pause(Math.min(Producer.PACE_MS_MAX, requests.pace().shortfallMs()));
-    var ready = messages.stream().map(each -> each.encoded(context.codecs()).identified()).toList();
-    return Offer.push(this::pushOnce, ready, timeout);
+    return sender.offer(messages, timeout);
   }
 
   /**
@@ -180,86 +170,12 @@ public final class QueenClient implements Sender, JobStates {
    * back for that long. It throws as {@link #send(NewMessage)} does.
    */
   public Sender gathering(Duration patience) {
-    return new Sender() {
-      @Override
-      public Receipt send(NewMessage message) {
-        return sendPatiently(message, patience);
-      }
-
-      @Override
-      public List<Receipt> sendAll(List<NewMessage> messages) {
-        return QueenClient.this.sendAll(messages);
-      }
-
-      @Override
-      public NewMessage traced(NewMessage message) {
-        return QueenClient.this.traced(message);
-      }
-
-      @Override
-      public List<Future<Receipt>> offer(List<NewMessage> messages, Duration timeout) {
-        return QueenClient.this.offer(messages, timeout);
-      }
-
-      @Override
-      public Receipt send(NewMessage message, Duration timeout) {
-        return sendAndWait(message, timeout, false);
-      }
-    };
-  }
-
-  private Receipt sendPatiently(NewMessage message, Duration patience) {
-    try {
-      return sendAndWait(message, patience, true);
-    } catch (SendException e) {
-      // The last request's failure can't stand for the send if an earlier one is in doubt.
-      throw e.getCause() instanceof QueenException last
-              && last.outcomeUnknown() == e.outcomeUnknown()
-          ? last
-          : e;
-    }
-  }
-
-  private Receipt sendAndWait(NewMessage message, Duration timeout, boolean isDefault) {
-    long waitMs = TimeUnit.MILLISECONDS.convert(timeout);
-    return context.observed(
-        message.queue,
-        trace -> timedSends().sendAndWait(message.identified().headers(trace), waitMs, isDefault));
+    return new ClientSender(context, sender.dispatcher(), patience);
   }
 
   /** The push requests that this client's single sends have shared so far, retries included. */
   public long sendRequests() {
-    return timedSends().requests();
-  }
-
-  private synchronized Producer timedSends() {
-    if (timedSends == null) {
-      timedSends =
-          new Producer(
-              this::pushOnce,
-              requests.pace()::shortfallMs,
-              TIMED_SENDS,
-              false,
-              Instrumentation.NONE,
-              context.codecs());
-    }
-    return timedSends;
-  }
-
-  /** A producer's request; the producer decides about retries. */
-  private PushResult pushOnce(PushBatch batch, long silenceMsMax, boolean needsNewConnection) {
-    if (needsNewConnection) {
-      requests.http().discardIdleConnections();
-    }
-    Function<byte[], PushResult> parser = json -> PushResult.parse(json, batch.size());
-    try {
-      return batch.send(body -> requests.postOnce(PUSH, body, silenceMsMax, () -> {}, parser));
-    } catch (QueenException e) {
-      if (Refusals.isRateLimit(e)) {
-        requests.warnings().rateLimited();
-      }
-      throw e;
-    }
+    return sender.dispatcher().pushes();
   }
 
   /**
@@ -269,8 +185,8 @@ public final class QueenClient implements Sender, JobStates {
    */
   public PushResult push(PushBatch batch) {
     batch.encode(context.codecs());
-    return batch.send(
-        body -> context.postBatch(PUSH, body, json -> PushResult.parse(json, batch.size())));
+    return batch.items.send(
+        body -> context.postBatch(PushBody.PATH, body, json -> new PushResult(json, batch.size())));
   }
 
   /**
@@ -289,51 +205,35 @@ public final class QueenClient implements Sender, JobStates {
     }
     batch.encode(context.codecs());
     int size = batch.size();
-    Function<byte[], PushResult> parser = json -> PushResult.parse(json, size);
+    Function<byte[], PushResult> parser = json -> new PushResult(json, size);
     return context.observed(
         ClientContext.ANY_QUEUES,
         trace ->
-            requests.traced(trace).postOnce(PUSH, batch.closed(), Long.MAX_VALUE, free, parser));
+            requests
+                .traced(trace)
+                .postOnce(PushBody.PATH, batch.items.closed(), Long.MAX_VALUE, free, parser));
   }
 
   /**
    * Starts a producer, whose {@code send} gathers single messages. Close it before the transport.
    */
   public Producer producer(ProducerOptions options) {
-    return new Producer(
-        this::pushOnce, () -> 0, options, false, context.instrumentation(), context.codecs());
+    return new Producer(context, options, false);
   }
 
   /** The same with the default options, whose delivery timeout restarts at each stored message. */
   public Producer producer() {
-    return new Producer(
-        this::pushOnce,
-        () -> 0,
-        ProducerOptions.DEFAULTS,
-        true,
-        context.instrumentation(),
-        context.codecs());
+    return new Producer(context, ProducerOptions.DEFAULTS, true);
   }
 
   /** Pops messages; the result is empty if none is due. */
   public PopResult pop(PopRequest request) {
-    return pop(request, null);
-  }
-
-  PopResult pop(PopRequest request, Hangup hangup) {
-    return requests.send(
-        "GET",
-        request.target(),
-        null,
-        request.waitMs(),
-        hangup,
-        json -> PopResult.parse(json, request.origin()));
+    return new PopResult(consumer.pop(request.query, null));
   }
 
   /** Acks a batch. Refusals of single acks are in the result, not thrown. */
   public AckResult ack(AckBatch batch) {
-    return batch.send(
-        body -> requests.post(ACK_BATCH, body, json -> AckResult.parse(json, batch.size())));
+    return consumer.ack(batch.body);
   }
 
   /**
@@ -346,19 +246,9 @@ public final class QueenClient implements Sender, JobStates {
    * @throws QueenException when the acks are not confirmed; sending them again is harmless
    */
   public AckAndPopResult ackAndPop(AckBatch acks, PopRequest next) {
-    return ackAndPop(acks, next, null);
-  }
-
-  AckAndPopResult ackAndPop(AckBatch acks, PopRequest next, Hangup hangup) {
-    int bytesMax =
-        next.waitMs() > 0 ? PopRequest.WAITING_BODY_BYTES_MAX : PopRequest.BODY_BYTES_MAX;
-    if (acks.size() == 0 || acks.sizeBytes() > bytesMax || !next.carriesAcks()) {
-      return new AckAndPopResult(ack(acks), false, PopResult.EMPTY, AckAndPopResult.NOT_SENT);
-    }
-    Function<byte[], AckAndPopResult> parser =
-        json -> AckAndPopResult.parse(json, acks.size(), next.origin());
-    return acks.send(
-        body -> requests.send("POST", next.target(), body, next.waitMs(), hangup, parser));
+    var result = consumer.ackAndPop(acks.body, next.query, null);
+    return new AckAndPopResult(
+        result.acked(), result.repeated(), new PopResult(result.popped()), result.popRefused());
   }
 
   /** Acks one message, for the consumer group that has popped it. A refusal is in the result. */
@@ -379,13 +269,7 @@ public final class QueenClient implements Sender, JobStates {
    */
   public AckResult ack(
       String group, PoppedMessage message, AckStatus status, @Nullable String error) {
-    var json = new JsonBytes(256);
-    AckBatch.writeItem(json, message, status, error);
-    if (!group.isEmpty()) {
-      json.raw(JsonBytes.ascii(",\"consumerGroup\":")).string(group);
-    }
-    json.raw('}');
-    var result = requests.post(ACK, json, response -> AckResult.parse(response, 1));
+    var result = consumer.ack(group, message.row, status, error);
     if (status == AckStatus.COMPLETED && result.allSucceeded()) {
       message.noteCompleted();
     }
@@ -396,7 +280,7 @@ public final class QueenClient implements Sender, JobStates {
   public TransactionResult transaction(TransactionBatch batch) {
     batch.encode(context.codecs());
     var result =
-        batch.send(
+        batch.items.send(
             body -> context.postBatch(TransactionBatch.PATH, body, TransactionResult::parse));
     batch.ended(result);
     return result;
@@ -405,7 +289,7 @@ public final class QueenClient implements Sender, JobStates {
   /** The same with operations on state and timers, in the same commit. The batch may be empty. */
   public Riders.Result transaction(TransactionBatch batch, Riders riders) {
     batch.encode(context.codecs());
-    var body = batch.send(riders::addTo);
+    var body = batch.items.send(riders::addTo);
     var result =
         context.postBatch(TransactionBatch.PATH, body, json -> riders.parse(json, batch.size()));
     batch.ended(result.transaction());
@@ -443,8 +327,7 @@ public final class QueenClient implements Sender, JobStates {
    *     when the lease is gone
    */
   public int extendLease(String leaseId, int seconds) {
-    var path = "/api/v1/lease/" + Requests.encode(leaseId) + "/extend";
-    return requests.post(path, Map.of("seconds", seconds), Json::tree).path("renewed").asInt(0);
+    return consumer.extendLease(leaseId, seconds);
   }
 
   /**
@@ -579,7 +462,7 @@ public final class QueenClient implements Sender, JobStates {
    */
   public <T extends @Nullable Object> Consumption consume(
       Consumption.Settings settings, Codec<T> codec, Message.Handler<T> handler) {
-    return new Consumption(this, settings, watched(settings, decoding(codec, handler)), true);
+    return new Consumption(handlers.ofMessages(settings, codec, handler));
   }
 
   /** The same with a {@linkplain Consumption.Settings#withTimeLimit time limit}. */
@@ -603,7 +486,7 @@ public final class QueenClient implements Sender, JobStates {
 
   /** Starts a worker whose handler takes the messages of a pop together. */
   public Consumption consume(Consumption.Settings settings, Consumption.Handler handler) {
-    return new Consumption(this, settings, watched(settings, handler), false);
+    return new Consumption(handlers.of(settings, handler, false));
   }
 
   /** The same with a time limit for each batch. */
@@ -636,15 +519,6 @@ public final class QueenClient implements Sender, JobStates {
   /** The same with settings and any codec. */
   public <T extends @Nullable Object> void drain(
       Consumption.Settings settings, Codec<T> codec, Message.Handler<T> handler) {
-    Drain.run(retrying(PATIENT), settings, watched(settings, decoding(codec, handler)));
-  }
-
-  private static <T> Consumption.Handler decoding(Codec<T> codec, Message.Handler<T> handler) {
-    return one -> handler.handle(new Message<>(one.getFirst().decode(codec), one.getFirst()));
-  }
-
-  private Delivery.Handler watched(Consumption.Settings settings, Consumption.Handler handler) {
-    var group = settings.request().groupName();
-    return messages -> context.instrumentation().handle(group, messages, handler::handle);
+    Drain.run(retrying(PATIENT).handlers.ofMessages(settings, codec, handler));
   }
 }

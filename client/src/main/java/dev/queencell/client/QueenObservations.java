@@ -42,15 +42,14 @@ public final class QueenObservations {
 
     /** A batch continues the trace of its first message, since a span has one parent. */
     @Override
-    public void handle(String group, List<PoppedMessage> messages, Delivery.Handler handler)
-        throws Exception {
+    public void handle(List<PoppedMessage> messages, Handler handler) throws Exception {
       var first = messages.getFirst();
       var context = new ReceiverContext<Map<String, String>>(Map::get, Kind.CONSUMER);
       context.setCarrier(first.headers());
       context.setRemoteServiceName(SYSTEM);
       var observation =
           named("consume", first.queue(), context)
-              .lowCardinalityKeyValue("messaging.consumer.group.name", group)
+              .lowCardinalityKeyValue("messaging.consumer.group.name", first.group())
               .highCardinalityKeyValue("messaging.destination.partition.id", first.partition())
               .highCardinalityKeyValue("messaging.message.id", first.id())
               .highCardinalityKeyValue(
@@ -60,7 +59,7 @@ public final class QueenObservations {
       try (scope) {
         handler.handle(messages);
       } catch (Exception | Error e) {
-        var thrown = HandlerVerdict.unwrapped(e);
+        var thrown = Causes.unwrapped(e);
         if (!(thrown instanceof PostponeException)) {
           observation.error(thrown);
         }

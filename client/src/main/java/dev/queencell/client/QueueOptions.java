@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +36,7 @@ public final class QueueOptions {
 
   /** How the queue leases its messages. A queue in use may refuse a change until it is drained. */
   public QueueOptions delivery(DeliveryMode mode) {
-    return with("delivery", mode.word());
+    return with("delivery", mode.name().toLowerCase(Locale.ROOT));
   }
 
   /** The most messages of one partition that a group holds at once; 0 is no limit. */

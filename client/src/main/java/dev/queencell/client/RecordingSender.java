@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
  * key-value operations or timers. Thread-safe.
  */
 public final class RecordingSender implements Sender, JobStates {
-  private record Id(Lane.Key partition, String transactionId) {}
+  private record Id(String queue, String partition, String transactionId) {}
 
   private final Map<Id, NewMessage> sent = new LinkedHashMap<>();
 
   @Override
   public synchronized Receipt send(NewMessage message) {
     var identified = message.encoded(Codec::json).identified();
-    var id = new Id(Lane.Key.of(message.queue, message.partition), identified.transactionId);
+    var id = new Id(message.queue, message.partitionOrDefault(), identified.transactionId);
     boolean isNew = sent.putIfAbsent(id, identified) == null;
     return new Receipt(identified.transactionId, isNew ? PushStatus.QUEUED : PushStatus.DUPLICATE);
   }
@@ -32,7 +32,7 @@ public final class RecordingSender implements Sender, JobStates {
   /** {@code WAITING} for a message that was sent here, and {@code UNKNOWN} for any other. */
   @Override
   public synchronized JobState job(JobQuery query) {
-    var id = new Id(Lane.Key.of(query.queue, query.partition), query.transactionId);
+    var id = new Id(query.queue, PushBody.partitionOrDefault(query.partition), query.transactionId);
     return JobState.of(sent.containsKey(id) ? JobState.State.WAITING : JobState.State.UNKNOWN);
   }
 

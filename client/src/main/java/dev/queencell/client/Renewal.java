@@ -36,7 +36,7 @@ final class Renewal implements AutoCloseable {
 
   Renewal(
       IntSupplier extend,
-      PopResult popped,
+      List<Job> popped,
       long popSentNanos,
       int leaseSeconds,
       ScheduledExecutorService timer,
@@ -55,7 +55,7 @@ final class Renewal implements AutoCloseable {
             int renewed = lost ? 0 : extend.getAsInt();
             if (renewed == 0) {
               lost = true;
-            } else if (renewed < parts(popped.messages()) - judged.get()) {
+            } else if (renewed < parts(popped) - judged.get()) {
               broken = true;
             } else {
               confirmedNanos = sentNanos;
@@ -69,13 +69,13 @@ final class Renewal implements AutoCloseable {
         };
     long everyMs = leaseSeconds * 1000L / 3;
     schedule =
-        popped.leaseId().isEmpty()
-            ? null
-            : timer.scheduleWithFixedDelay(renew, everyMs, everyMs, TimeUnit.MILLISECONDS);
+        popped.getFirst().isLeased()
+            ? timer.scheduleWithFixedDelay(renew, everyMs, everyMs, TimeUnit.MILLISECONDS)
+            : null;
   }
 
   /** The broker counts the partitions of a {@code span} queue, and the messages of a work queue. */
-  private static long parts(List<PoppedMessage> messages) {
+  private static long parts(List<Job> messages) {
     return messages.stream()
         .map(message -> message.delivery() == DeliveryMode.SPAN ? message.partitionId() : message)
         .distinct()
@@ -96,7 +96,7 @@ final class Renewal implements AutoCloseable {
   }
 
   /** The same for whole partitions of a {@code span} queue, or any messages of another. */
-  void judged(List<PoppedMessage> messages) {
+  void judged(List<Job> messages) {
     judged.addAndGet((int) parts(messages));
   }
 

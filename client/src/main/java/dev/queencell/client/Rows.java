@@ -12,9 +12,8 @@ import tools.jackson.databind.node.MissingNode;
  * parsed.
  */
 final class Rows {
-  private static final int CAPACITY_ROWS = 1;
   private static final byte[] MESSAGES = JsonBytes.ascii("messages\"");
-  private static final byte[][] NO_FIELDS = {};
+  private static final byte[] TRUE = JsonBytes.ascii("true");
 
   final byte[] bytes;
   private final JsonText text;
@@ -37,23 +36,18 @@ final class Rows {
     UNDER_MESSAGES
   }
 
-  /** Parses a response; one of another shape is {@linkplain Json#malformed malformed}. */
   Rows(byte[] body, Shape shape, byte[][] columns) {
-    this(body, shape, columns, NO_FIELDS);
+    this(body, shape, columns, new byte[0][]);
   }
 
-  /** Parses a response that has its rows under {@code messages}, and these fields beside them. */
-  Rows(byte[] body, byte[][] columns, byte[][] fields) {
-    this(body, Shape.UNDER_MESSAGES, columns, fields);
-  }
-
-  private Rows(byte[] body, Shape shape, byte[][] columns, byte[][] fields) {
+  /** Also finds these fields beside the rows. A response of another shape is malformed. */
+  Rows(byte[] body, Shape shape, byte[][] columns, byte[][] fields) {
     this.columns = columns;
     this.fields = fields;
     fieldBounds = new int[2 * fields.length];
     bytes = body;
     text = new JsonText(body);
-    bounds = new int[2 * columns.length * CAPACITY_ROWS];
+    bounds = new int[2 * columns.length];
     try {
       if (shape == Shape.UNDER_MESSAGES) {
         readMessages();
@@ -154,6 +148,10 @@ final class Rows {
   boolean is(int row, int column, byte[] token) {
     int start = start(row, column);
     return end(row, column) - start == token.length && text.startsWith(token, start);
+  }
+
+  boolean isTrue(int row, int column) {
+    return is(row, column, TRUE);
   }
 
   /** A whole number without a sign; 0 when the value is something else. */

@@ -74,17 +74,24 @@ final class TargetCall {
         own.put(decoded(encoded), decoded(value));
       }
     });
-    var json = new JsonBytes(body.length).asciiText("{\"messages\":[{\"id\":");
-    json.string(header("webhook-id"));
-    json.asciiText(",\"partition\":").string(decoded(header("queen-partition")));
-    json.asciiText(",\"transactionId\":").string(decoded(header("queen-transaction-id")));
-    json.asciiText(",\"createdAt\":").string(header("queen-created-at"));
     var attempt = header("queen-attempt");
-    json.asciiText(",\"deliveryAttempt\":" + (attempt.matches("[0-9]{1,9}") ? attempt : "1"));
-    json.asciiText(",\"lastAttempt\":" + header("queen-last-attempt").equals("true"));
-    json.asciiText(",\"headers\":").raw(Json.bytes(own));
-    json.asciiText(",\"data\":").raw(body).asciiText("}]}");
-    return PopResult.parse(json.toArray(), new PopOrigin(decoded(header("queen-queue")), ""))
+    var fields =
+        Map.of(
+            "id",
+            header("webhook-id"),
+            "partition",
+            decoded(header("queen-partition")),
+            "transactionId",
+            decoded(header("queen-transaction-id")),
+            "createdAt",
+            header("queen-created-at"),
+            "deliveryAttempt",
+            attempt.matches("[0-9]{1,9}") ? Integer.parseInt(attempt) : 1,
+            "lastAttempt",
+            header("queen-last-attempt").equals("true"),
+            "headers",
+            own);
+    return new PopResult(PopResponse.ofOne(decoded(header("queen-queue")), fields, body))
         .message(0);
   }
 

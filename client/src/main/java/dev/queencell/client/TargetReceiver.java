@@ -80,7 +80,7 @@ public final class TargetReceiver {
           ? postponed(Duration.ofSeconds(1))
           : new Response(204, Map.of(), "");
     } catch (Exception e) {
-      var thrown = HandlerVerdict.unwrapped(e);
+      var thrown = Causes.unwrapped(e);
       if (thrown instanceof PostponeException postponement) {
         return postponed(postponement.delay());
       }
@@ -100,7 +100,7 @@ public final class TargetReceiver {
 
   /** Not 429 or 503, which would slow the whole target. */
   private static Response failure(Throwable thrown) {
-    var text = PermanentFailureException.unwrapped(thrown).toString();
+    var text = Causes.unmarked(thrown).toString();
     return switch (thrown) {
       case PermanentFailureException e ->
           new Response(422, Map.of("webhook-delivery", "abort-message"), text);

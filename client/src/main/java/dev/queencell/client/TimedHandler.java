@@ -10,8 +10,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongConsumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Wraps a consume loop's handler to track the duration of its calls and enforce an optional time
@@ -19,7 +17,6 @@ import org.slf4j.LoggerFactory;
  * handler that ignores its interrupt. Thread-safe.
  */
 final class TimedHandler implements Delivery.Handler {
-  private static final Logger LOG = LoggerFactory.getLogger("dev.queencell.client.Consumption");
 
   /** A handler that takes longer to heed its interrupt is overdue. */
   private static final Duration INTERRUPT_TIME = Duration.ofSeconds(1);
@@ -35,7 +32,7 @@ final class TimedHandler implements Delivery.Handler {
 
   private volatile boolean cancelled;
 
-  private record Call(PoppedMessage first, long sinceNanos, boolean isLogged) {}
+  private record Call(Job first, long sinceNanos, boolean isLogged) {}
 
   /**
    * @param limit null for none
@@ -49,7 +46,7 @@ final class TimedHandler implements Delivery.Handler {
   }
 
   @Override
-  public void handle(List<PoppedMessage> batch) throws Exception {
+  public void handle(List<Job> batch) throws Exception {
     // Messages without a lease can't be given back, so they wait here.
     overdue.awaitPlace();
     long sinceNanos = System.nanoTime();
@@ -74,7 +71,7 @@ final class TimedHandler implements Delivery.Handler {
     }
   }
 
-  private void handleInTime(List<PoppedMessage> batch) throws Exception {
+  private void handleInTime(List<Job> batch) throws Exception {
     var call =
         new FutureTask<Void>(() -> {
           handler.handle(batch);
@@ -104,8 +101,8 @@ final class TimedHandler implements Delivery.Handler {
     }
   }
 
-  /** The time in {@link Message#complete} does not count: it may be a wait at the rate limit. */
-  private void awaitInTime(FutureTask<Void> call, PoppedMessage job)
+  /** The time in {@link Job#complete} does not count: it may be a wait at the rate limit. */
+  private void awaitInTime(FutureTask<Void> call, Job job)
       throws InterruptedException, ExecutionException, TimeoutException {
     try {
       call.get(TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
@@ -127,7 +124,7 @@ final class TimedHandler implements Delivery.Handler {
       long ranSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - call.sinceNanos);
       boolean isDue = limit == null && !call.isLogged && ranSeconds >= seconds;
       if (isDue && running.replace(thread, call, new Call(call.first, call.sinceNanos, true))) {
-        LOG.warn(
+        WorkerSettings.LOG.warn(
             "job {} of queue {} has run for {} s without a time limit",
             call.first.transactionId(),
             call.first.queue(),

@@ -13,14 +13,13 @@ public final class TransactionBatch extends Batch {
 
   private static final byte[] OPEN = JsonBytes.ascii("{\"operations\":[");
   private static final byte[] ACK_TYPE = JsonBytes.ascii(",\"type\":\"ack\"");
-  private static final byte[] GROUP = JsonBytes.ascii(",\"consumerGroup\":");
   private static final byte[] PUSH = JsonBytes.ascii("{\"type\":\"push\",\"queue\":");
 
   /** The messages that the transaction completes. */
   private final List<PoppedMessage> completing = new ArrayList<>();
 
   public TransactionBatch() {
-    super(OPEN);
+    super(new ItemList(OPEN));
   }
 
   /** Adds an ack for the consumer group that has popped the message. */
@@ -37,12 +36,7 @@ public final class TransactionBatch extends Batch {
     if (status == AckStatus.COMPLETED) {
       completing.add(message);
     }
-    var json = next();
-    AckBatch.writeItem(json, message, status, null);
-    if (!group.isEmpty()) {
-      json.raw(GROUP).string(group);
-    }
-    json.raw(ACK_TYPE).raw('}');
+    AckBody.writeItem(items.next(), group, message.row, status, null).raw(ACK_TYPE).raw('}');
     return this;
   }
 
@@ -60,8 +54,8 @@ public final class TransactionBatch extends Batch {
       byte[] payload,
       int payloadOffset,
       int payloadLength) {
-    next().raw(PUSH).string(queue).raw(PARTITION).string(partition);
-    endMessage(transactionId, payload, payloadOffset, payloadLength);
+    items.next().raw(PUSH).string(queue).raw(ItemList.PARTITION).string(partition);
+    items.endMessage(transactionId, payload, payloadOffset, payloadLength);
     return this;
   }
 
@@ -72,12 +66,12 @@ public final class TransactionBatch extends Batch {
 
   /** The same; with {@code skipsDuplicate}, a stored transaction id undoes nothing else. */
   TransactionBatch push(NewMessage message, boolean skipsDuplicate) {
-    var json = next().raw(PUSH).string(message.queue).raw(message.optionalFields());
+    var json = items.next().raw(PUSH).string(message.queue).raw(message.optionalFields());
     if (skipsDuplicate) {
       json.asciiText(",\"skipDuplicate\":true");
     }
     if (message.partition != null) {
-      json.raw(PARTITION).string(message.partition);
+      json.raw(ItemList.PARTITION).string(message.partition);
     }
     endMessage(message);
     return this;

@@ -1,25 +1,22 @@
 package dev.queencell.client;
 
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** What the threads of one {@link Consumption} share. Thread-safe. */
+/** What the threads of one {@link Worker} share. Thread-safe. */
 final class WorkerParts {
   static final long LONG_JOB_LEASES = 5;
 
-  private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
   private static final long ACK_PAUSE_MS = 1_000;
 
-  final QueenClient client;
-  final Consumption.Settings settings;
+  final WorkerSettings settings;
+  final ConsumerRequests requests;
+  final RatePace pace;
 
   /** One for all handler threads; with a handler of batches, or with auto-ack, one for each. */
   final int pollers;
@@ -37,33 +34,32 @@ final class WorkerParts {
 
   private final AtomicBoolean hasWarnedOfSpan = new AtomicBoolean();
 
-  WorkerParts(
-      QueenClient client, Consumption.Settings settings, Delivery.Handler calls, boolean oneByOne) {
-    this.client = client;
+  WorkerParts(WorkerSettings settings) {
     this.settings = settings;
+    requests = new ConsumerRequests(settings.requests());
+    pace = settings.requests().pace();
     int threads = settings.threads();
     int leaseSeconds = settings.leaseSeconds();
-    var request = settings.request().ofWorker(leaseSeconds);
-    boolean splitsPops = oneByOne && !request.isAutoAck();
+    var request = settings.pop().ofWorker(leaseSeconds);
+    boolean splitsPops = settings.oneByOne() && !request.isAutoAck();
     pollers = splitsPops ? 1 : threads;
 
     var prefetch = new Prefetch(threads, request.withDefaultBatch(Integer.MAX_VALUE).batchSize());
-    int batch = oneByOne ? JobScheduler.BATCH : JobScheduler.BATCH_OF_BATCH_HANDLER;
+    int batch = settings.oneByOne() ? JobScheduler.BATCH : JobScheduler.BATCH_OF_BATCH_HANDLER;
     var pop = splitsPops ? request : request.withDefaultBatch(batch);
     scheduler = new JobScheduler(pop, splitsPops, prefetch, this::giveBackLateAfter);
-    int maxOverdue = Objects.requireNonNullElse(settings.maxOverdue(), threads);
+    var overdue = new OverdueCalls(settings.maxOverdue(), stop);
     handler =
-        new TimedHandler(
-            calls, settings.timeLimit(), new OverdueCalls(maxOverdue, stop), prefetch::jobEnded);
+        new TimedHandler(settings.handler(), settings.timeLimit(), overdue, prefetch::jobEnded);
 
-    acks = new AckRetries(client::ack, leaseSeconds, this::isStopped, this::report);
+    acks = new AckRetries(requests::ack, leaseSeconds, this::isStopped, this::report);
     ackSender =
         new AckSender(
-            request.groupName(),
+            request.group(),
             acks,
             request.carriesAcks() ? pollers : 0,
             task -> new LoopThread(task, "queen-acks"),
-            () -> client.requests.pace().shortfallMs() == 0 ? 0 : withinLease(ACK_PAUSE_MS));
+            () -> pace.shortfallMs() == 0 ? 0 : withinLease(ACK_PAUSE_MS));
     heldAcks = new HeldAcks(ackSender);
 
     // A renewal holds its thread for a request, so the buffer's timer needs one more.
@@ -76,7 +72,7 @@ final class WorkerParts {
   }
 
   String group() {
-    return settings.request().groupName();
+    return settings.pop().group();
   }
 
   boolean isStopped() {
@@ -118,25 +114,25 @@ final class WorkerParts {
 
   void warnOfSpan() {
     if (!hasWarnedOfSpan.getAndSet(true)) {
-      LOG.warn(
+      WorkerSettings.LOG.warn(
           "an earlier pop has given this worker's group of queue {} the delivery mode span, so one"
               + " job can hold up all others; to change that, declare the queue with delivery"
               + " \"jobs\", using an admin key",
-          settings.request().queue());
+          settings.pop().queue());
     }
   }
 
   /** A listener's exception does not end the loop. */
   void report(Throwable failure) {
     if (Refusals.isRateLimit(failure)) {
-      client.requests.warnings().refusedAtLimit(failure.getMessage());
+      settings.requests().warnings().refusedAtLimit(failure.getMessage());
     }
     try {
       settings
           .onFailure()
           .accept(failure instanceof RuntimeException e ? e : new IllegalStateException(failure));
     } catch (Throwable e) {
-      LOG.warn("the listener failed on: {}", failure.getMessage(), e);
+      WorkerSettings.LOG.warn("the listener failed on: {}", failure.getMessage(), e);
     }
   }
 }

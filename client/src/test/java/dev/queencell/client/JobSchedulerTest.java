@@ -13,7 +13,7 @@ class JobSchedulerTest {
   private static final int POPS = 50;
 
   private final JobScheduler scheduler =
-      new JobScheduler(PopRequest.fromQueue("q"), true, new Prefetch(THREADS, 1), _ -> {});
+      new JobScheduler(new PopQuery("/", "q", "", 0), true, new Prefetch(THREADS, 1), _ -> {});
   private final Phaser running = new Phaser(THREADS);
 
   /** Each job ends only when all jobs of its pop run. */
@@ -45,7 +45,7 @@ class JobSchedulerTest {
     var lanes =
         Collections.nCopies(THREADS, new JobBuffer.Lane(1, running::arriveAndAwaitAdvance, null));
     for (var pop = scheduler.nextPop(); pop != null; pop = scheduler.nextPop()) {
-      scheduler.popped(pop, PopResult.EMPTY, lanes);
+      scheduler.popped(pop, PopResponse.EMPTY, lanes);
     }
   }
 }

@@ -45,7 +45,7 @@ class PopResultTest {
             .collect(Collectors.joining(", "));
     var response = "{\"messages\":[" + messages + "],\"other\":{\"messages\":[{}]}}";
 
-    var popped = PopResult.parse(response.getBytes(StandardCharsets.UTF_8));
+    var popped = new PopResult(new PopResponse(response.getBytes(StandardCharsets.UTF_8), "q", ""));
 
     assertEquals(
         payloads,
@@ -60,7 +60,7 @@ class PopResultTest {
     var response = "{\"n\":1,\"messages\":[{\"id\":\"a long \\\"name\",\"data\":{\"a\":[1]}}]}";
     for (int length = 0; length < response.length(); length++) {
       var cut = response.substring(0, length).getBytes(StandardCharsets.UTF_8);
-      assertThrows(JacksonException.class, () -> PopResult.parse(cut));
+      assertThrows(JacksonException.class, () -> new PopResponse(cut, "q", ""));
     }
   }
 }

@@ -155,10 +155,10 @@ class RefusalCodesTest {
   void anExpiredLeaseIsRecognizedWithAnyErrorText() {
     var row = "{'index':0,'success':false,'error':'other words','code':'lease_expired'}";
     var expired = new AckResult.Refused(0, AckResult.LEASE_EXPIRED);
-    assertEquals(expired, AckResult.parse(json("[" + row + "]"), 1).refused().getFirst());
+    assertEquals(expired, AckResponse.parse(json("[" + row + "]"), 1).refused().getFirst());
     var withPop = json("{'messages':[],'acknowledged':{'refused':[" + row + "]}}");
     assertEquals(
         expired,
-        AckAndPopResult.parse(withPop, 1, new PopOrigin("q", "")).acked().refused().getFirst());
+        AckResponse.of(new PopResponse(withPop, "q", "").acknowledged(), 1).refused().getFirst());
   }
 }

@@ -3,6 +3,7 @@ package dev.queencell.client;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.List;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -12,8 +13,9 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how long a worker treats a lease of 60 s as valid, on a clock that the test moves. */
 class RenewalTest {
-  private static final PopResult POPPED =
-      PopResult.parse(JsonBytes.ascii("{\"leaseId\":\"L\",\"messages\":[{\"leaseId\":\"L\"}]}"));
+  private static final byte[] RESPONSE = JsonBytes.ascii("{\"messages\":[{\"leaseId\":\"L\"}]}");
+  private static final List<Job> POPPED =
+      Job.allOf(new PopResponse(RESPONSE, "q", ""), () -> false);
 
   private long nowNanos;
   private Runnable renew;

@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ReturningSendersTest {
   private static final long MS = 1_000_000;
-  private static final Lane.Key LANE = Lane.Key.of("q", null);
 
   private final ReturningSenders returning = new ReturningSenders();
 
@@ -35,10 +34,10 @@ class ReturningSendersTest {
   @Test
   void aWaitingSendLeavesWhenTheReleasedSenderStaysAwayButNotBefore() throws Exception {
     var outbox = new Outbox(ProducerOptions.DEFAULTS.withLingerMs(0), () -> {});
-    outbox.add(LANE, awaited());
+    outbox.add(awaited());
     var first = outbox.take();
     var waiting = awaited();
-    outbox.add(LANE, waiting);
+    outbox.add(waiting);
     first.getFirst().succeed(PushStatus.QUEUED);
     long endedNanos = System.nanoTime();
     outbox.pushEnded(first, 1_000 * MS);
@@ -47,8 +46,8 @@ class ReturningSendersTest {
     assertTrue(System.nanoTime() - endedNanos >= 2 * MS);
   }
 
-  private static Lane.Message awaited() {
-    var message = new Lane.Message(LANE, "id", new byte[1], new byte[0], 60_000);
+  private static PendingMessage awaited() {
+    var message = new PendingMessage("q", null, "id", new byte[1], new byte[0], 60_000, null);
     message.isAwaited = true;
     return message;
   }

@@ -95,7 +95,7 @@ class TimedSendTest {
 
   @Test
   void progressRestartsADefaultTimeoutUntilTheMessagesQueueHoldsItBack() {
-    var message = new Lane.Message(Lane.Key.of("q", ""), "id", new byte[1], new byte[0], 5_000);
+    var message = new PendingMessage("q", null, "id", new byte[1], new byte[0], 5_000, null);
     long second = 1_000_000_000;
     long now = message.sentNanos + 60 * second;
     assertEquals(-55_000, message.leftMs(now));

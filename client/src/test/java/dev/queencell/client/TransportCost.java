@@ -89,7 +89,7 @@ final class TransportCost {
   }
 
   private boolean jdkMessage() throws Exception {
-    var body = new PushBatch().add("cost", null, PAYLOAD).send(JsonBytes::toArray);
+    var body = new PushBatch().add("cost", null, PAYLOAD).items.send(JsonBytes::toArray);
     var push =
         request("/api/v1/push")
             .header("Content-Type", "application/json")
@@ -97,7 +97,8 @@ final class TransportCost {
     if (jdk.send(push.build(), BodyHandlers.ofByteArray()).statusCode() != 201) {
       throw new IllegalStateException("a push was refused");
     }
-    return jdk.send(request(POP.target()).build(), BodyHandlers.ofByteArray()).statusCode() == 200;
+    return jdk.send(request(POP.query.target()).build(), BodyHandlers.ofByteArray()).statusCode()
+        == 200;
   }
 
   /** Stops a long poll after {@code meanwhile}; true if it has brought a message. */
@@ -107,7 +108,8 @@ final class TransportCost {
         CompletableFuture.supplyAsync(
             () -> {
               try {
-                return hangup.begin() && !queen.pop(POLL, hangup).isEmpty();
+                return hangup.begin()
+                    && new ConsumerRequests(queen.requests).pop(POLL.query, hangup).size() > 0;
               } finally {
                 hangup.end();
               }
@@ -119,7 +121,7 @@ final class TransportCost {
   }
 
   private boolean jdkStop(Runnable meanwhile) {
-    var poll = jdk.sendAsync(request(POLL.target()).build(), BodyHandlers.ofByteArray());
+    var poll = jdk.sendAsync(request(POLL.query.target()).build(), BodyHandlers.ofByteArray());
     meanwhile.run();
     poll.cancel(true);
     return poll.handle((response, _) -> response != null && response.statusCode() == 200).join();

@@ -89,7 +89,8 @@ class WithoutBrokerTest {
           };
       own.complete(
           new TimedHandler(job, null, new OverdueCalls(0, new CompletableFuture<>()), _ -> {}));
-      own.get().handle(List.of(Message.of(NewMessage.of("q", "a"), Codec.TEXT, 1).popped()));
+      own.get()
+          .handle(List.of((Job) Message.of(NewMessage.of("q", "a"), Codec.TEXT, 1).popped().row));
       assertEquals(1, log.count("without a time limit"));
     }
   }

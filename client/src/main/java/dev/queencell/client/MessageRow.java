@@ -1,0 +1,119 @@
+package dev.queencell.client;
+
+import java.util.Arrays;
+
+/** One message of a {@link PopResponse}; {@code PoppedMessage} explains its fields. Immutable. */
+class MessageRow {
+  static final byte[][] COLUMNS =
+      Rows.columns(
+          "transactionId",
+          "partitionId",
+          "partition",
+          "leaseId",
+          "id",
+          "createdAt",
+          "data",
+          "deliveryAttempt",
+          "offset",
+          "headers",
+          "queue",
+          "delivery",
+          "suspect",
+          "unordered",
+          "lastAttempt");
+
+  static final int TRANSACTION_ID = 0;
+  static final int PARTITION_ID = 1;
+  static final int PARTITION = 2;
+  static final int LEASE_ID = 3;
+  static final int ID = 4;
+  static final int CREATED_AT = 5;
+  static final int PAYLOAD = 6;
+  private static final int ATTEMPT = 7;
+  static final int OFFSET = 8;
+  static final int HEADERS = 9;
+  private static final int QUEUE = 10;
+  private static final int DELIVERY = 11;
+  private static final int SUSPECT = 12;
+  private static final int UNORDERED = 13;
+  private static final int LAST_ATTEMPT = 14;
+  private static final byte[] SHARED = JsonBytes.ascii("\"shared\"");
+  private static final byte[] ORDERED = JsonBytes.ascii("\"ordered\"");
+  private static final byte[] NULL = JsonBytes.ascii("null");
+
+  final PopResponse response;
+  final Rows rows;
+  final int index;
+
+  MessageRow(PopResponse response, int index) {
+    this.response = response;
+    this.index = index;
+    rows = response.rows();
+  }
+
+  String string(int field) {
+    return rows.string(index, field);
+  }
+
+  String queue() {
+    return response.queue().isEmpty() ? string(QUEUE) : response.queue();
+  }
+
+  String transactionId() {
+    return string(TRANSACTION_ID);
+  }
+
+  String partitionId() {
+    return string(PARTITION_ID);
+  }
+
+  boolean isLeased() {
+    return !string(LEASE_ID).isEmpty();
+  }
+
+  DeliveryMode delivery() {
+    if (rows.is(index, DELIVERY, SHARED) || rows.isTrue(index, UNORDERED)) {
+      return DeliveryMode.SHARED;
+    }
+    return rows.is(index, DELIVERY, ORDERED) ? DeliveryMode.ORDERED : DeliveryMode.SPAN;
+  }
+
+  /** Whether its last lease expired, so that it may have crashed its worker. */
+  boolean isSuspect() {
+    return rows.isTrue(index, SUSPECT);
+  }
+
+  int deliveryAttempt() {
+    return (int) rows.number(index, ATTEMPT);
+  }
+
+  boolean lastAttempt() {
+    return rows.isTrue(index, LAST_ATTEMPT);
+  }
+
+  boolean samePartition(MessageRow other) {
+    return hasSame(PARTITION_ID, other);
+  }
+
+  /** Whether a field is written as in the other message. */
+  boolean hasSame(int field, MessageRow other) {
+    return Arrays.equals(
+        rows.bytes,
+        rows.start(index, field),
+        rows.end(index, field),
+        other.rows.bytes,
+        other.rows.start(other.index, field),
+        other.rows.end(other.index, field));
+  }
+
+  /** Writes a field's JSON as it came, quotes and escapes included; {@code ""} when absent. */
+  void writeRaw(JsonBytes json, int field) {
+    int start = rows.start(index, field);
+    int end = rows.end(index, field);
+    if (start == end || rows.is(index, field, NULL)) {
+      json.raw('"').raw('"');
+    } else {
+      json.raw(rows.bytes, start, end - start);
+    }
+  }
+}

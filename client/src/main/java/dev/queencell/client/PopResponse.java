@@ -1,0 +1,74 @@
+package dev.queencell.client;
+
+import java.util.Map;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The response to a pop. Immutable.
+ *
+ * @param queue that of the request; empty for a pop by namespace or task
+ * @param group that of the request; empty for the default group
+ */
+record PopResponse(Rows rows, String queue, String group) {
+  private static final byte[][] FIELDS =
+      Rows.columns("prefetch", "acknowledged", "popRefused", "undeclaredSpan");
+  private static final int PREFETCH = 0;
+  private static final int ACKNOWLEDGED = 1;
+  private static final int POP_REFUSED = 2;
+  private static final int UNDECLARED_SPAN = 3;
+
+  static final PopResponse EMPTY = new PopResponse(JsonBytes.ascii("{}"), "", "");
+
+  PopResponse(byte[] body, String queue, String group) {
+    this(new Rows(body, Rows.Shape.UNDER_MESSAGES, MessageRow.COLUMNS, FIELDS), queue, group);
+  }
+
+  /** A response with one message that no pop has brought. */
+  static PopResponse ofOne(String queue, Map<String, ?> fields, byte[] payload) {
+    var json = new JsonBytes(payload.length).asciiText("{\"messages\":[").raw(Json.bytes(fields));
+    json.truncate(json.length() - 1).asciiText(",\"data\":").raw(payload).asciiText("}]}");
+    return new PopResponse(json.toArray(), queue, "");
+  }
+
+  int size() {
+    return rows.size();
+  }
+
+  /** Empty without a message, and for a pop that has acked itself. */
+  String leaseId() {
+    return size() == 0 ? "" : rows.string(0, MessageRow.LEASE_ID);
+  }
+
+  /** The outcome of the acks that the pop has carried. */
+  JsonNode acknowledged() {
+    return rows.field(ACKNOWLEDGED);
+  }
+
+  String popRefused() {
+    return rows.field(POP_REFUSED).asString("");
+  }
+
+  /** Whether a worker may hold the queue's jobs before it can start them. */
+  boolean allowsPrefetch() {
+    return rows.field(PREFETCH).asBoolean(false);
+  }
+
+  /** Whether an earlier pop has made a worker's group {@code span}, though no option says so. */
+  boolean isUndeclaredSpan() {
+    return rows.field(UNDECLARED_SPAN).asBoolean(false);
+  }
+
+  int sizeBytes() {
+    return rows.bytes.length;
+  }
+
+  /** A pop may mix modes: {@code SPAN} if any message has it, else {@code SHARED} if any has. */
+  DeliveryMode mode() {
+    var mode = DeliveryMode.ORDERED;
+    for (int i = 0; i < size() && mode != DeliveryMode.SPAN; i++) {
+      var own = new MessageRow(this, i).delivery();
+      mode = own == DeliveryMode.ORDERED ? mode : own;
+    }
+    return mode;
+  }
+}
