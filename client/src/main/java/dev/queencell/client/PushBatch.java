@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,5 +58,33 @@ public final class PushBatch extends Batch {
   public PushBatch clear() {
     empty();
     return this;
+  }
+
+  PushResult send(ClientContext context) {
+    encode(context.codecs());
+    return body.send(json -> context.postBatch(PushBody.PATH, json, parser()));
+  }
+
+  /** Gives the batch to {@code reuse} as soon as no attempt can need it. */
+  PushResult send(ClientContext context, Consumer<PushBatch> reuse) {
+    Runnable free = () -> reuse.accept(clear());
+    var requests = context.requests();
+    if (requests.attemptsMax() > 1) {
+      var result = send(context);
+      free.run();
+      return result;
+    }
+    encode(context.codecs());
+    return context.observed(
+        ClientContext.ANY_QUEUES,
+        trace ->
+            requests
+                .traced(trace)
+                .postOnce(PushBody.PATH, body.closed(), Long.MAX_VALUE, free, parser()));
+  }
+
+  private Function<byte[], PushResult> parser() {
+    int sent = size();
+    return response -> new PushResult(response, sent);
   }
 }

@@ -10,8 +10,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -26,18 +24,15 @@ import tools.jackson.databind.JsonNode;
  * SendException}. {@link QueenClientException} catches them all.
  */
 public final class QueenClient implements Sender, JobStates {
-
-  private static final Logger LOG = LoggerFactory.getLogger(QueenClient.class);
   private static final String REPLAY = "/api/v1/dlq/replay";
   private static final String QUEUES = "/api/v1/resources/queues";
-
   private static final RetryOn429 PATIENT = new RetryOn429(10);
 
-  private final ConsumerRequests consumer;
-  private final Handlers handlers;
-  private final ClientSender sender;
   final Requests requests;
   private final ClientContext context;
+  private final ClientSender sender;
+  private final ConsumerRequests consumer;
+  private final Handlers handlers;
 
   static {
     QueenClientException.initialiseSubclasses(QueenClientException.class);
@@ -184,9 +179,7 @@ public final class QueenClient implements Sender, JobStates {
    * @return a status per item, in the batch's order
    */
   public PushResult push(PushBatch batch) {
-    batch.encode(context.codecs());
-    return batch.items.send(
-        body -> context.postBatch(PushBody.PATH, body, json -> new PushResult(json, batch.size())));
+    return batch.send(context);
   }
 
   /**
@@ -197,21 +190,7 @@ public final class QueenClient implements Sender, JobStates {
    *     retries a 429. After a failure it may get nothing; drop the batch then
    */
   public PushResult push(PushBatch batch, Consumer<PushBatch> reuse) {
-    Runnable free = () -> reuse.accept(batch.clear());
-    if (requests.attemptsMax() > 1) {
-      var result = push(batch);
-      free.run();
-      return result;
-    }
-    batch.encode(context.codecs());
-    int size = batch.size();
-    Function<byte[], PushResult> parser = json -> new PushResult(json, size);
-    return context.observed(
-        ClientContext.ANY_QUEUES,
-        trace ->
-            requests
-                .traced(trace)
-                .postOnce(PushBody.PATH, batch.items.closed(), Long.MAX_VALUE, free, parser));
+    return batch.send(context, reuse);
   }
 
   /**
@@ -278,22 +257,12 @@ public final class QueenClient implements Sender, JobStates {
 
   /** Acks and pushes, all or nothing. A rollback is in the result, not thrown. */
   public TransactionResult transaction(TransactionBatch batch) {
-    batch.encode(context.codecs());
-    var result =
-        batch.items.send(
-            body -> context.postBatch(TransactionBatch.PATH, body, TransactionResult::parse));
-    batch.ended(result);
-    return result;
+    return batch.send(context);
   }
 
   /** The same with operations on state and timers, in the same commit. The batch may be empty. */
   public Riders.Result transaction(TransactionBatch batch, Riders riders) {
-    batch.encode(context.codecs());
-    var body = batch.items.send(riders::addTo);
-    var result =
-        context.postBatch(TransactionBatch.PATH, body, json -> riders.parse(json, batch.size()));
-    batch.ended(result.transaction());
-    return result;
+    return batch.send(context, riders);
   }
 
   public KeyValues kv() {
@@ -338,29 +307,7 @@ public final class QueenClient implements Sender, JobStates {
    * instead if {@code delivery}, {@code partitionConcurrency} or {@code encryptionEnabled} differs.
    */
   public void configure(String queue, QueueOptions options) {
-    var request = Map.of("queue", queue, "options", options.values());
-    JsonNode response;
-    try {
-      response = requests.post("/api/v1/configure", request, Json::tree);
-    } catch (QueenStatusException e) {
-      var differing = e.differingOptions();
-      if (differing.isEmpty() || differing.stream().anyMatch(QueueOptions.ESSENTIAL::contains)) {
-        throw e;
-      }
-      requests
-          .warnings()
-          .once(
-              "queue %s keeps its options, because changing %s needs the scope admin"
-                  .formatted(queue, String.join(", ", differing)));
-      return;
-    }
-    if (response.has("warning")) {
-      LOG.warn("queue {}: {}", queue, response.path("warning").asString(""));
-    }
-    var ignored = response.path("ignoredOptions");
-    if (!ignored.isEmpty()) {
-      requests.warnings().options(queue, ignored.toString());
-    }
+    options.declare(queue, requests);
   }
 
   /** Every queue of the caller. */

@@ -5,6 +5,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Options to set on a queue; what is not set keeps its value. Immutable.
@@ -17,7 +18,7 @@ public final class QueueOptions {
   public static final QueueOptions UNCHANGED = new QueueOptions(Map.of());
 
   /** The options on which a program's correctness or secrecy may depend. */
-  static final Set<String> ESSENTIAL =
+  private static final Set<String> ESSENTIAL =
       Set.of("delivery", "partitionConcurrency", "encryptionEnabled");
 
   private final Map<String, Object> values;
@@ -110,7 +111,28 @@ public final class QueueOptions {
     return new QueueOptions(changed);
   }
 
-  Map<String, Object> values() {
-    return values;
+  void declare(String queue, Requests requests) {
+    var warnings = requests.warnings();
+    JsonNode response;
+    try {
+      response =
+          requests.post("/api/v1/configure", Map.of("queue", queue, "options", values), Json::tree);
+    } catch (QueenStatusException e) {
+      var differing = e.differingOptions();
+      if (differing.isEmpty() || differing.stream().anyMatch(ESSENTIAL::contains)) {
+        throw e;
+      }
+      warnings.once(
+          "queue %s keeps its options, because changing %s needs the scope admin"
+              .formatted(queue, String.join(", ", differing)));
+      return;
+    }
+    if (response.has("warning")) {
+      Warnings.LOG.warn("queue {}: {}", queue, response.path("warning").asString(""));
+    }
+    var ignored = response.path("ignoredOptions");
+    if (!ignored.isEmpty()) {
+      warnings.once("the server ignored these options of queue " + queue + ": " + ignored);
+    }
   }
 }

@@ -77,11 +77,25 @@ public final class TransactionBatch extends Batch {
     return this;
   }
 
-  /** After a commit, the worker of a message that it has completed sends no ack of its own. */
-  void ended(TransactionResult result) {
+  TransactionResult send(ClientContext context) {
+    encode(context.codecs());
+    return ended(items.send(body -> context.postBatch(PATH, body, TransactionResult::parse)));
+  }
+
+  Riders.Result send(ClientContext context, Riders riders) {
+    encode(context.codecs());
+    var result =
+        context.postBatch(PATH, items.send(riders::addTo), json -> riders.parse(json, size()));
+    ended(result.transaction());
+    return result;
+  }
+
+  /** After a commit, a worker sends no ack for a message that the transaction has completed. */
+  private TransactionResult ended(TransactionResult result) {
     if (result.committed()) {
       completing.forEach(PoppedMessage::noteCompleted);
     }
+    return result;
   }
 
   /** Empties it for the next request. */

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 final class Warnings {
   static final String IGNORED_HEADER = "x-queen-ignored";
 
-  private static final Logger LOG = LoggerFactory.getLogger("dev.queencell.client.QueenClient");
+  static final Logger LOG = LoggerFactory.getLogger("dev.queencell.client.QueenClient");
   private static final int WARNINGS_MAX = 1_000;
 
   private final Set<String> logged = ConcurrentHashMap.newKeySet();
@@ -23,12 +23,6 @@ final class Warnings {
       if (isNew(name)) {
         LOG.warn("the server ignored {} in {} {}", name, method, path);
       }
-    }
-  }
-
-  void options(String queue, String names) {
-    if (isNew(queue + " " + names)) {
-      LOG.warn("the server ignored these options of queue {}: {}", queue, names);
     }
   }
 
