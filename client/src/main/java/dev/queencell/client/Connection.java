@@ -66,14 +66,6 @@ final class Connection {
   private volatile boolean expired;
   private volatile boolean halfClosed;
 
-  /**
-   * An HTTP response. The receiver owns the body array, which is not copied, because a copy would
-   * add to the cost of every message.
-   */
-  @SuppressWarnings("ArrayRecordComponent")
-  record Response(
-      int status, byte[] body, int retryAfterSeconds, String ignored, RatePace.Reading rate) {}
-
   /** Signals that the connection or its TLS handshake was not made in time. */
   static final class ConnectTimeoutException extends SocketTimeoutException {
     @Serial private static final long serialVersionUID = 1;
@@ -135,7 +127,7 @@ final class Connection {
    *
    * @param whenSent runs between the two
    */
-  Response exchange(
+  ResponseHead.Response exchange(
       JsonBytes start, JsonBytes rest, int restLength, long timeoutMs, Runnable whenSent)
       throws IOException {
     reusable = false;
@@ -159,12 +151,7 @@ final class Connection {
       boolean staysOpen = length != ContentLengthStrategy.UNDEFINED && !head.closes();
       reusable = whole && staysOpen && !buffer.hasBufferedData();
       allowSilence(IDLE_MAX_NANOS);
-      return new Response(
-          head.status(),
-          body,
-          head.retryAfterSeconds(),
-          head.ignored(),
-          head.rate(lastActiveNanos));
+      return head.response(body, lastActiveNanos);
     } catch (IOException e) {
       throw expired ? new SocketTimeoutException("no data received for " + timeoutMs + " ms") : e;
     }

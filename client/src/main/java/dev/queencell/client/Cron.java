@@ -20,7 +20,7 @@ public final class Cron {
 
   private static final Duration JITTER_MAX = Duration.ofDays(1);
 
-  private final Map<String, Object> fields;
+  final Map<String, Object> fields;
 
   private Cron(Map<String, Object> fields) {
     this.fields = fields;
@@ -66,10 +66,6 @@ public final class Cron {
 
   private Cron with(String name, Object value) {
     return new Cron(Json.with(fields, name, value));
-  }
-
-  Map<String, Object> fields() {
-    return fields;
   }
 
   @Override

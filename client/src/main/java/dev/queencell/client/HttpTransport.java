@@ -1,7 +1,7 @@
 package dev.queencell.client;
 
-import dev.queencell.client.Connection.Response;
 import dev.queencell.client.QueenTransportException.Failure;
+import dev.queencell.client.ResponseHead.Response;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;

@@ -1,7 +1,7 @@
 package dev.queencell.client;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import java.time.Instant;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +22,7 @@ public record JobState(
     @Nullable Integer attempts,
     @Nullable Instant nextAttemptAt,
     @Nullable Instant createdAt,
-    @Nullable String group,
+    @JsonAlias("consumerGroup") @Nullable String group,
     @Nullable String partitionId,
     @Nullable Long offset,
     @Nullable String error,
@@ -47,33 +47,6 @@ public record JobState(
      * The job is not stored: it was never sent, is still a timer or in the spool, or is removed.
      */
     UNKNOWN
-  }
-
-  /** The response as the cell sends it. */
-  record Response(
-      String state,
-      @Nullable Integer attempts,
-      @Nullable Instant nextAttemptAt,
-      @Nullable Instant createdAt,
-      @Nullable String consumerGroup,
-      @Nullable String partitionId,
-      @Nullable Long offset,
-      @Nullable String error,
-      @Nullable String deadLetterId,
-      boolean complete) {
-    JobState toState() {
-      return new JobState(
-          State.valueOf(state.toUpperCase(Locale.ROOT)),
-          attempts,
-          nextAttemptAt,
-          createdAt,
-          consumerGroup,
-          partitionId,
-          offset,
-          error,
-          deadLetterId,
-          complete);
-    }
   }
 
   /** A state without any detail, such as a test's fake returns. */

@@ -87,7 +87,7 @@ public final class KeyValues {
 
   /** Applies up to 256 operations in one commit; each names another key. */
   public Outcome apply(List<KvOperation> operations) {
-    var request = Map.of("operations", operations.stream().map(KvOperation::fields).toList());
+    var request = Map.of("operations", operations.stream().map(each -> each.fields).toList());
     return requests.post(
         PATH, request, body -> Json.read(body, Response.class).outcome(0, operations.size()));
   }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * increment needs {@link #ttlSeconds} or {@link #forever}. Immutable.
  */
 public final class KvOperation {
-  private final Map<String, Object> fields;
+  final Map<String, Object> fields;
 
   private KvOperation(Map<String, Object> fields) {
     this.fields = fields;
@@ -97,9 +97,5 @@ public final class KvOperation {
 
   private KvOperation with(String name, Object value) {
     return new KvOperation(Json.with(fields, name, value));
-  }
-
-  Map<String, Object> fields() {
-    return fields;
   }
 }

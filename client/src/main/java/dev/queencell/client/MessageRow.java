@@ -1,42 +1,30 @@
 package dev.queencell.client;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /** One message of a {@link PopResponse}; {@code PoppedMessage} explains its fields. Immutable. */
 class MessageRow {
-  static final byte[][] COLUMNS =
-      Rows.columns(
-          "transactionId",
-          "partitionId",
-          "partition",
-          "leaseId",
-          "id",
-          "createdAt",
-          "data",
-          "deliveryAttempt",
-          "offset",
-          "headers",
-          "queue",
-          "delivery",
-          "suspect",
-          "unordered",
-          "lastAttempt");
 
-  static final int TRANSACTION_ID = 0;
-  static final int PARTITION_ID = 1;
-  static final int PARTITION = 2;
-  static final int LEASE_ID = 3;
-  static final int ID = 4;
-  static final int CREATED_AT = 5;
-  static final int PAYLOAD = 6;
-  private static final int ATTEMPT = 7;
-  static final int OFFSET = 8;
-  static final int HEADERS = 9;
-  private static final int QUEUE = 10;
-  private static final int DELIVERY = 11;
-  private static final int SUSPECT = 12;
-  private static final int UNORDERED = 13;
-  private static final int LAST_ATTEMPT = 14;
+  private static final List<String> NAMES = new ArrayList<>();
+  static final int TRANSACTION_ID = column("transactionId");
+  static final int PARTITION_ID = column("partitionId");
+  static final int PARTITION = column("partition");
+  static final int LEASE_ID = column("leaseId");
+  static final int ID = column("id");
+  static final int CREATED_AT = column("createdAt");
+  static final int PAYLOAD = column("data");
+  private static final int ATTEMPT = column("deliveryAttempt");
+  static final int OFFSET = column("offset");
+  static final int HEADERS = column("headers");
+  private static final int QUEUE = column("queue");
+  private static final int DELIVERY = column("delivery");
+  private static final int SUSPECT = column("suspect");
+  private static final int UNORDERED = column("unordered");
+  private static final int LAST_ATTEMPT = column("lastAttempt");
+  static final byte[][] COLUMNS = Rows.columns(NAMES.toArray(String[]::new));
+
   private static final byte[] SHARED = JsonBytes.ascii("\"shared\"");
   private static final byte[] ORDERED = JsonBytes.ascii("\"ordered\"");
   private static final byte[] NULL = JsonBytes.ascii("null");
@@ -49,6 +37,11 @@ class MessageRow {
     this.response = response;
     this.index = index;
     rows = response.rows();
+  }
+
+  private static int column(String name) {
+    NAMES.add(name);
+    return NAMES.size() - 1;
   }
 
   String string(int field) {

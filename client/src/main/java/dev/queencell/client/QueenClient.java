@@ -360,7 +360,7 @@ public final class QueenClient implements Sender, JobStates {
 
   @Override
   public JobState job(JobQuery query) {
-    return requests.get(query.path(), JobState.Response.class).toState();
+    return requests.get(query.path(), JobState.class);
   }
 
   /**
@@ -371,7 +371,7 @@ public final class QueenClient implements Sender, JobStates {
    *     it again, unless the replay has {@link Replay#toQueue} or {@link Replay#allGroups}
    */
   public Replay.Status replay(Replay replay) {
-    return requests.post(REPLAY, replay.fields(), Replay.Status.class);
+    return requests.post(REPLAY, replay.fields, Replay.Status.class);
   }
 
   /** The progress of the replay with this {@linkplain Replay.Status#id id}. */

@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -24,7 +25,7 @@ public record QueueInfo(
   static QueueInfo of(JsonNode node) {
     var partitions = node.path("partitions");
     var counts = node.has("totals") ? node.path("totals") : node.path("messages");
-    var options = new java.util.LinkedHashMap<String, Object>();
+    var options = new LinkedHashMap<String, Object>();
     for (var option : node.path("options").properties()) {
       options.put(option.getKey(), Json.MAPPER.convertValue(option.getValue(), Object.class));
     }

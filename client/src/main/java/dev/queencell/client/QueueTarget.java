@@ -8,7 +8,7 @@ import java.util.Map;
  * keeps its value, or gets its default. Immutable.
  */
 public final class QueueTarget {
-  private final Map<String, Object> fields;
+  final Map<String, Object> fields;
 
   private QueueTarget(Map<String, Object> fields) {
     this.fields = fields;
@@ -53,9 +53,5 @@ public final class QueueTarget {
 
   private QueueTarget with(String name, Object value) {
     return new QueueTarget(Json.with(fields, name, value));
-  }
-
-  Map<String, Object> fields() {
-    return fields;
   }
 }

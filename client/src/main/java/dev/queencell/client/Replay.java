@@ -28,7 +28,7 @@ public final class Replay {
       @Nullable String waitsFor,
       @Nullable String error) {}
 
-  private final Map<String, Object> fields;
+  final Map<String, Object> fields;
 
   private Replay(Map<String, Object> fields) {
     this.fields = fields;
@@ -71,9 +71,5 @@ public final class Replay {
 
   private Replay with(String name, Object value) {
     return new Replay(Json.with(fields, name, Objects.requireNonNull(value, name)));
-  }
-
-  Map<String, Object> fields() {
-    return fields;
   }
 }

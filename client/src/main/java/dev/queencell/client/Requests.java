@@ -114,7 +114,7 @@ record Requests(HttpTransport http, Headers headers, int attemptsMax, RatePace p
   }
 
   private <T> T parse(
-      String method, String path, Connection.Response response, Function<byte[], T> parser) {
+      String method, String path, ResponseHead.Response response, Function<byte[], T> parser) {
     pace.note(response.rate());
     try {
       return parser.apply(response.status() == 204 ? NO_CONTENT : response.body());

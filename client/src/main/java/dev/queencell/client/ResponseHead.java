@@ -22,6 +22,16 @@ final class ResponseHead {
   private static final int STATUS_DIGITS = 3;
   private static final int LINE_CHARS = 80;
 
+  /**
+   * A whole response, whose body is not copied.
+   *
+   * @param retryAfterSeconds -1 without that header
+   * @param ignored the request's fields that the server has ignored; null for none
+   * @param rate null without an enforced limit
+   */
+  record Response(
+      int status, byte[] body, int retryAfterSeconds, String ignored, RatePace.Reading rate) {}
+
   private int status;
   private boolean closes;
 
@@ -153,22 +163,11 @@ final class ResponseHead {
     return length;
   }
 
-  /** -1 for a success, and without the header. Neither broker nor proxy sends an HTTP date. */
-  int retryAfterSeconds() {
-    return status < 300 || retryAfter == null
-        ? -1
-        : Math.clamp(number(retryAfter, retryAfter.length()), -1, Integer.MAX_VALUE);
-  }
-
-  /** The request's fields that the server has ignored; null for none. */
-  String ignored() {
-    return ignored;
-  }
-
-  /** Null without an enforced limit. */
-  RatePace.Reading rate(long atNanos) {
-    return rateLeft != null && ratePolicy != null && isRateEnforced
-        ? new RatePace.Reading(ratePolicy, rateLeft, atNanos)
-        : null;
+  Response response(byte[] body, long atNanos) {
+    // Neither broker nor proxy sends an HTTP date.
+    long seconds = retryAfter == null ? -1 : number(retryAfter, retryAfter.length());
+    boolean isLimited = rateLeft != null && ratePolicy != null && isRateEnforced;
+    var rate = isLimited ? new RatePace.Reading(ratePolicy, rateLeft, atNanos) : null;
+    return new Response(status, body, Math.clamp(seconds, -1, Integer.MAX_VALUE), ignored, rate);
   }
 }

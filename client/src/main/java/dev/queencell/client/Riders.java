@@ -23,12 +23,12 @@ public final class Riders {
   private final List<Map<String, Object>> timers = new ArrayList<>();
 
   public Riders add(KvOperation operation) {
-    kv.add(operation.fields());
+    kv.add(operation.fields);
     return this;
   }
 
   public Riders add(TimerOperation operation) {
-    timers.add(operation.fields());
+    timers.add(operation.fields);
     return this;
   }
 

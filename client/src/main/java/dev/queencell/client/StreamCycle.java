@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * updates, pushes and an ack, which commit together or not at all. Not thread-safe.
  */
 public final class StreamCycle {
-  private final Map<String, Object> fields = new LinkedHashMap<>();
+  final Map<String, Object> fields = new LinkedHashMap<>();
   private final List<Object> state = new ArrayList<>();
   private final List<Object> pushes = new ArrayList<>();
 
@@ -64,9 +64,5 @@ public final class StreamCycle {
       fields.put("consumer_group", last.group());
     }
     return this;
-  }
-
-  Map<String, Object> fields() {
-    return fields;
   }
 }

@@ -69,7 +69,7 @@ public final class Streams {
 
   /** Commits a cycle. A rollback is in the result, not thrown. */
   public TransactionResult commit(StreamCycle cycle) {
-    return requests.post(PATH + "cycle", cycle.fields(), TransactionResult::parse);
+    return requests.post(PATH + "cycle", cycle.fields, TransactionResult::parse);
   }
 
   /** Deletes a query with its state; false when there was none. */

@@ -46,7 +46,7 @@ public final class Targets {
    * unchanged target stays as it is, except that a stopped one resumes.
    */
   public Status set(String queue, QueueTarget target) {
-    return requests.call("PUT", path(queue), target.fields(), 0, Status.class);
+    return requests.call("PUT", path(queue), target.fields, 0, Status.class);
   }
 
   public Optional<Status> get(String queue) {

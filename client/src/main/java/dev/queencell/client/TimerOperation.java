@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * key. Immutable.
  */
 public final class TimerOperation {
-  private final Map<String, Object> fields;
+  final Map<String, Object> fields;
 
   private TimerOperation(Map<String, Object> fields) {
     this.fields = fields;
@@ -36,7 +36,7 @@ public final class TimerOperation {
    * @param payload holds one JSON value
    */
   public static TimerOperation schedule(String queue, String key, Cron cron, byte[] payload) {
-    return new TimerOperation(cron.fields())
+    return new TimerOperation(cron.fields)
         .with("op", "schedule")
         .with("queue", queue)
         .with("timerKey", key)
@@ -83,9 +83,5 @@ public final class TimerOperation {
         ? with(TraceContext.PARENT, context.get(TraceContext.PARENT))
             .with(TraceContext.STATE, context.get(TraceContext.STATE))
         : this;
-  }
-
-  Map<String, Object> fields() {
-    return fields;
   }
 }

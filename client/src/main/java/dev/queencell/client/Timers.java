@@ -157,7 +157,7 @@ public final class Timers {
         };
     Function<Map<String, String>, T> post =
         trace -> {
-          var fields = operations.stream().map(each -> each.traced(trace).fields()).toList();
+          var fields = operations.stream().map(each -> each.traced(trace).fields).toList();
           return requests.post(PATH, Map.of("operations", fields), parse);
         };
     boolean sends = operations.stream().anyMatch(TimerOperation::isOneOff);
