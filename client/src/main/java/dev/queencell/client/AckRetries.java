@@ -23,12 +23,8 @@ record AckRetries(
    * Sends acks, and reports a failure; never throws.
    *
    * @param mayBeDone an earlier request may have applied them, so a refusal means nothing
+   * @param onRefused gets the index of each ack that was refused or got no response
    */
-  void send(AckBody acks, boolean mayBeDone) {
-    send(acks, mayBeDone, index -> {});
-  }
-
-  /** The same; {@code onRefused} gets the index of each ack that was refused or got no response. */
   void send(AckBody acks, boolean mayBeDone, IntConsumer onRefused) {
     try {
       var result = sendUntilResponse(acks);

@@ -56,15 +56,9 @@ final class AckSender {
       retries.reportRefusal(result);
     }
 
-    /**
-     * @param mayBeDone an earlier request may have applied them, so a refusal means nothing
-     */
+    /** See {@link AckRetries#send}. */
     void sendAlone(boolean mayBeDone) {
-      if (mayBeDone) {
-        retries.send(batch, true);
-      } else {
-        retries.send(batch, false, index -> leaseByIndex.get(index).ackRefused());
-      }
+      retries.send(batch, mayBeDone, mayBeDone ? _ -> {} : i -> leaseByIndex.get(i).ackRefused());
     }
 
     private void settle() {

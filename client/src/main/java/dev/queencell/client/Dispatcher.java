@@ -22,7 +22,7 @@ final class Dispatcher {
   /** A push of more messages uses its request well, so the next one does not wait. */
   private static final int PACED_MESSAGES_MAX = 50;
 
-  final Outbox outbox;
+  private final Outbox outbox;
   private final BatchSender sender;
   private final RatePace pace;
 
@@ -87,6 +87,20 @@ final class Dispatcher {
         }
       }
     }
+  }
+
+  void resume(String queue, String partition) {
+    outbox.resume(new Lane.Key(queue, partition));
+  }
+
+  /** Waits until all earlier messages are completed; false in a callback, which can't wait. */
+  boolean flush() throws InterruptedException {
+    return outbox.flush();
+  }
+
+  /** Refuses further messages. */
+  void close() {
+    outbox.close();
   }
 
   /** Push requests so far, retries included. */

@@ -249,7 +249,7 @@ final class Lanes {
   private void ackNow(List<HandlerVerdict> verdicts) {
     var batch = HandlerVerdict.acksOf(worker.group(), verdicts);
     if (batch.size() > 0) {
-      worker.acks.send(batch, false);
+      worker.acks.send(batch, false, _ -> {});
     }
   }
 }

@@ -47,20 +47,11 @@ public record Message<T extends @Nullable Object>(T payload, PoppedMessage poppe
   /** The same for a message whose follow-ups go to this sender. */
   static <T extends @Nullable Object> Message<T> of(
       NewMessage sent, Codec<T> codec, int attempt, boolean lastAttempt, Sender followUps) {
-    var fields =
-        Map.of(
-            "partition",
-            sent.partitionOrDefault(),
-            "transactionId",
-            sent.identified().transactionId,
-            "deliveryAttempt",
-            attempt,
-            "lastAttempt",
-            lastAttempt,
-            "headers",
-            sent.headers());
-    var job =
-        Job.allOf(PopResponse.ofOne(sent.queue, fields, sent.payload()), () -> false).getFirst();
+    var fields = Json.MAPPER.createObjectNode().put("partition", sent.partitionOrDefault());
+    fields.put("transactionId", sent.identified().transactionId);
+    fields.put("deliveryAttempt", attempt).put("lastAttempt", lastAttempt);
+    var response = PopResponse.ofOne(sent.queue, fields, sent.headers(), sent.payload());
+    var job = Job.allOf(response, () -> false).getFirst();
     var popped =
         new PoppedMessage(job, (_, next, _) -> job.complete(() -> followUps.sendAll(next)));
     try {

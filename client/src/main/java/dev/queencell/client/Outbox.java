@@ -240,8 +240,7 @@ final class Outbox {
   }
 
   /** Lets a halted partition begin a new lane; the old lane's messages still fail. */
-  void resume(String queue, String partition) {
-    var key = new Lane.Key(queue, partition);
+  void resume(Lane.Key key) {
     lock.lock();
     try {
       lanes.computeIfPresent(key, (same, lane) -> lane.halt == null ? lane : null);

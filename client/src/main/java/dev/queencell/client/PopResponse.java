@@ -2,6 +2,7 @@ package dev.queencell.client;
 
 import java.util.Map;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The response to a pop. Immutable.
@@ -24,9 +25,11 @@ record PopResponse(Rows rows, String queue, String group) {
   }
 
   /** A response with one message that no pop has brought. */
-  static PopResponse ofOne(String queue, Map<String, ?> fields, byte[] payload) {
-    var json = new JsonBytes(payload.length).asciiText("{\"messages\":[").raw(Json.bytes(fields));
-    json.truncate(json.length() - 1).asciiText(",\"data\":").raw(payload).asciiText("}]}");
+  static PopResponse ofOne(
+      String queue, ObjectNode fields, Map<String, String> headers, byte[] payload) {
+    var row = Json.bytes(fields.putPOJO("headers", headers));
+    var json = new JsonBytes(payload.length).asciiText("{\"messages\":[{\"data\":").raw(payload);
+    json.raw(',').raw(row, 1, row.length - 1).asciiText("]}");
     return new PopResponse(json.toArray(), queue, "");
   }
 

@@ -72,10 +72,10 @@ public final class Producer implements AutoCloseable {
       throws InterruptedException {
     if (context.instrumentation().equals(Instrumentation.NONE)) {
       var json = JsonText.requireOneValue(payload.clone());
-      return dispatcher.send(
+      var message =
           new PendingMessage(
-              queue, partition, transactionId, json, NO_FIELDS, timeoutMs, SendException::new),
-          hasDefaultTimeout);
+              queue, partition, transactionId, json, NO_FIELDS, timeoutMs, SendException::new);
+      return dispatcher.send(message, hasDefaultTimeout);
     }
     return send(
         NewMessage.of(queue, Codec.JSON_BYTES, payload)
@@ -128,7 +128,7 @@ public final class Producer implements AutoCloseable {
 
   /** Lets a halted partition take messages again. Those that were sent before still fail. */
   public void resume(String queue, @Nullable String partition) {
-    dispatcher.outbox.resume(queue, partition);
+    dispatcher.resume(queue, partition);
   }
 
   /**
@@ -137,7 +137,7 @@ public final class Producer implements AutoCloseable {
    * @throws IllegalStateException in a callback of this producer
    */
   public void flush() throws InterruptedException {
-    if (!dispatcher.outbox.flush()) {
+    if (!dispatcher.flush()) {
       throw new IllegalStateException("flush in a callback would wait for itself");
     }
   }
@@ -150,9 +150,9 @@ public final class Producer implements AutoCloseable {
   /** Refuses further sends and flushes. An interrupt ends the wait, and the pushes go on. */
   @Override
   public void close() {
-    dispatcher.outbox.close();
+    dispatcher.close();
     try {
-      dispatcher.outbox.flush();
+      dispatcher.flush();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

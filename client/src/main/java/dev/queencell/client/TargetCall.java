@@ -76,23 +76,16 @@ final class TargetCall {
     });
     var attempt = header("queen-attempt");
     var fields =
-        Map.of(
-            "id",
-            header("webhook-id"),
-            "partition",
-            decoded(header("queen-partition")),
-            "transactionId",
-            decoded(header("queen-transaction-id")),
-            "createdAt",
-            header("queen-created-at"),
-            "deliveryAttempt",
-            attempt.matches("[0-9]{1,9}") ? Integer.parseInt(attempt) : 1,
-            "lastAttempt",
-            header("queen-last-attempt").equals("true"),
-            "headers",
-            own);
-    return new PopResult(PopResponse.ofOne(decoded(header("queen-queue")), fields, body))
-        .message(0);
+        Json.MAPPER
+            .createObjectNode()
+            .put("id", header("webhook-id"))
+            .put("partition", decoded(header("queen-partition")))
+            .put("transactionId", decoded(header("queen-transaction-id")))
+            .put("createdAt", header("queen-created-at"))
+            .put("deliveryAttempt", attempt.matches("[0-9]{1,9}") ? Integer.parseInt(attempt) : 1)
+            .put("lastAttempt", header("queen-last-attempt").equals("true"));
+    var response = PopResponse.ofOne(decoded(header("queen-queue")), fields, own, body);
+    return new PopResult(response).message(0);
   }
 
   private static String decoded(String text) {

@@ -67,9 +67,8 @@ final class Worker {
         ((LoopThread) Thread.currentThread()).delivery = null;
       }
       if (overdue.holdsCallingThread()) {
-        overdue
-            .standstill(handlerThreads.size())
-            .ifPresent(e -> WorkerSettings.LOG.error("{}", e.getMessage()));
+        var standstill = overdue.standstill(handlerThreads.size());
+        standstill.ifPresent(e -> WorkerSettings.LOG.error("{}", e.getMessage()));
       }
       overdue.awaitPlace();
     }
@@ -137,7 +136,7 @@ final class Worker {
       }
     }
     if (batch.size() > 0) {
-      var sending = new LoopThread(() -> parts.acks.send(batch, false), "queen-acks");
+      var sending = new LoopThread(() -> parts.acks.send(batch, false, _ -> {}), "queen-acks");
       sending.start();
       sending.join(CANCEL_TIME);
     }
