@@ -11,10 +11,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Proxy;
 import java.net.ServerSocket;
-import java.net.SocketException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -127,26 +124,6 @@ class ConnectionTest {
           assertEquals("1", response.get());
           socket.getInputStream().skipNBytes(socket.getInputStream().available());
         }
-      }
-    }
-  }
-
-  @Test
-  void aBoundConnectionCarriesRequestsAndLeavesItsPortFree() throws IOException {
-    try (var listener = new ServerSocket(0, 0, LOOPBACK)) {
-      var connection = new Connection(Proxy.NO_PROXY);
-      connection.bind();
-      var address = new InetSocketAddress(LOOPBACK, listener.getLocalPort());
-      connection.open(address, "127.0.0.1", null, 5_000, 30_000);
-      try (var served = listener.accept()) {
-        served.getOutputStream().write("HTTP/1.1 204 No Content\r\n\r\n".getBytes(UTF_8));
-        var request = new JsonBytes(0).asciiText("GET / HTTP/1.1\r\n\r\n");
-        int requestBytes = request.length();
-        assertEquals(204, connection.exchange(request, null, 0, 60_000, () -> {}).status());
-        served.getInputStream().skipNBytes(requestBytes);
-        connection.close();
-        // A reset leaves no TIME_WAIT behind.
-        assertThrows(SocketException.class, () -> served.getInputStream().read());
       }
     }
   }

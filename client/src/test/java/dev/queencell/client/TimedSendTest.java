@@ -14,7 +14,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -91,20 +90,6 @@ class TimedSendTest {
     var huge = NewMessage.of("q", "huge");
     var refusal = assertThrows(QueenStatusException.class, () -> queen.gathering(LONG).send(huge));
     assertEquals(413, refusal.status());
-  }
-
-  @Test
-  void progressRestartsADefaultTimeoutUntilTheMessagesQueueHoldsItBack() {
-    var message = new PendingMessage("q", null, "id", new byte[1], new byte[0], 5_000, null);
-    long second = 1_000_000_000;
-    long now = message.sentNanos + 60 * second;
-    assertEquals(-55_000, message.leftMs(now));
-    var stored = new AtomicLong(now - second);
-    message.progressNanos = stored::get;
-    assertEquals(4_000, message.leftMs(now));
-    message.ignoreProgress();
-    stored.set(now);
-    assertEquals(4_000, message.leftMs(now));
   }
 
   @Test

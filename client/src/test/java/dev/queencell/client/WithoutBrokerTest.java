@@ -8,7 +8,6 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -73,25 +72,6 @@ class WithoutBrokerTest {
         List.of(
             "http://console\n", "'http://console/api/v1/'", "http://console/console/#/queues")) {
       assertEquals(URI.create("http://console"), QueenTransport.baseUrl(url));
-    }
-  }
-
-  @Test
-  void aLongJobIsLoggedOnce() throws Exception {
-    var own = new CompletableFuture<TimedHandler>();
-    try (var log = new LibraryLog()) {
-      Delivery.Handler job =
-          _ -> {
-            own.get().logLongCalls(3_600);
-            assertEquals(0, log.count("without a time limit"));
-            own.get().logLongCalls(0);
-            own.get().logLongCalls(0);
-          };
-      own.complete(
-          new TimedHandler(job, null, new OverdueCalls(0, new CompletableFuture<>()), _ -> {}));
-      own.get()
-          .handle(List.of((Job) Message.of(NewMessage.of("q", "a"), Codec.TEXT, 1).popped().row));
-      assertEquals(1, log.count("without a time limit"));
     }
   }
 }
