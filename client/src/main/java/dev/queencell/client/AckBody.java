@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** The body of a request that acks messages; {@code AckBatch} explains each kind of ack. */
-final class AckBody extends ItemList {
+public final class AckBody extends ItemList {
   private static final byte[] TRANSACTION = JsonBytes.ascii("{\"transactionId\":");
   private static final byte[] PARTITION_ID = JsonBytes.ascii(",\"partitionId\":");
   private static final byte[] LEASE_ID = JsonBytes.ascii(",\"leaseId\":");
@@ -15,7 +15,7 @@ final class AckBody extends ItemList {
   private static final byte[] GIVE_BACK = JsonBytes.ascii(",\"giveBack\":true");
   private static final byte[] ERROR = JsonBytes.ascii(",\"error\":");
 
-  AckBody(String group) {
+  public AckBody(String group) {
     super(opening(group));
   }
 
@@ -27,11 +27,11 @@ final class AckBody extends ItemList {
     return json.raw(JsonBytes.ascii("\"acknowledgments\":[")).toArray();
   }
 
-  void add(MessageRow message, AckStatus status, String error) {
+  public void add(MessageRow message, AckStatus status, String error) {
     writeItem(next(), message, status, error).raw('}');
   }
 
-  void complete(List<? extends MessageRow> messages) {
+  public void complete(List<? extends MessageRow> messages) {
     for (int from = 0, to; from < messages.size(); from = to) {
       var first = messages.get(from);
       to = from + 1;
@@ -64,7 +64,7 @@ final class AckBody extends ItemList {
    *
    * @param retryDelay replaces the queue's backoff; null keeps it
    */
-  void addAlone(MessageRow message, AckStatus status, String error, Duration retryDelay) {
+  public void addAlone(MessageRow message, AckStatus status, String error, Duration retryDelay) {
     writeItem(next(), message, status, error);
     if (retryDelay != null) {
       json.asciiText(",\"retryDelay\":" + millis(retryDelay));
@@ -72,11 +72,11 @@ final class AckBody extends ItemList {
     json.raw(PER_MESSAGE).raw('}');
   }
 
-  void giveBack(MessageRow message) {
+  public void giveBack(MessageRow message) {
     writeItem(next(), message, AckStatus.RETRY, null).raw(GIVE_BACK).raw(PER_MESSAGE).raw('}');
   }
 
-  void postpone(MessageRow message, Duration delay) {
+  public void postpone(MessageRow message, Duration delay) {
     writeItem(next(), message, AckStatus.RETRY, null);
     json.asciiText(",\"postponeMs\":" + millis(delay)).raw(PER_MESSAGE).raw('}');
   }
@@ -99,13 +99,13 @@ final class AckBody extends ItemList {
   }
 
   /** An item that names its group, without its closing brace. */
-  static JsonBytes writeItem(
+  public static JsonBytes writeItem(
       JsonBytes json, String group, MessageRow message, AckStatus status, String error) {
     writeItem(json, message, status, error);
     return group.isEmpty() ? json : json.asciiText(",\"consumerGroup\":").string(group);
   }
 
-  static String word(AckStatus status) {
+  public static String word(AckStatus status) {
     return switch (status) {
       case COMPLETED -> "completed";
       case FAILED -> "failed";

@@ -6,7 +6,7 @@ import java.util.List;
 import tools.jackson.databind.JsonNode;
 
 /** Parses the outcome of acks. */
-final class AckResponse {
+public final class AckResponse {
   private static final byte[][] COLUMNS = Rows.columns("success", "dlq", "error", "code");
   private static final int SUCCESS = 0;
   private static final int DLQ = 1;
@@ -15,7 +15,7 @@ final class AckResponse {
 
   private AckResponse() {}
 
-  static AckResult parse(byte[] body, int expected) {
+  public static AckResult parse(byte[] body, int expected) {
     var rows = new Rows(body, Rows.Shape.ARRAY_OR_ONE_ROW, COLUMNS);
     if (rows.size() != expected) {
       throw Json.malformed("%d rows for %d acks".formatted(rows.size(), expected));
@@ -33,7 +33,7 @@ final class AckResponse {
   }
 
   /** The outcome of the acks that a pop has carried. */
-  static AckResult of(JsonNode acknowledged, int expected) {
+  public static AckResult of(JsonNode acknowledged, int expected) {
     var refused = new ArrayList<Refused>();
     for (var each : acknowledged.path("refused")) {
       var code = each.path("code").asString("");

@@ -4,28 +4,28 @@ import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** The waits between attempts, in milliseconds. The first attempt is 1. */
-final class Backoff {
+public final class Backoff {
   /** How long temporary errors are retried, unless the caller gives a time. */
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+  public static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private static final double JITTER = 0.2;
 
   private Backoff() {}
 
   /** After a failed pop or ack of a worker. */
-  static long ofWorkerMs(int attempt) {
+  public static long ofWorkerMs(int attempt) {
     return doubling(100, 5_000, attempt);
   }
 
   /** After a failed push or transaction. */
-  static long ofSendMs(int attempt, QueenException failure) {
+  public static long ofSendMs(int attempt, QueenException failure) {
     long mostMs = doubling(50, 1_600, attempt);
     return Refusals.retryAfterMs(failure)
         + ThreadLocalRandom.current().nextLong(mostMs / 2, mostMs);
   }
 
   /** After a 429 to any other call; {@code retryAfterSeconds} is -1 without that header. */
-  static long ofRateLimitMs(int attempt, int retryAfterSeconds) {
+  public static long ofRateLimitMs(int attempt, int retryAfterSeconds) {
     double jitter = ThreadLocalRandom.current().nextDouble(1 - JITTER, 1 + JITTER);
     return retryAfterSeconds < 0
         ? doubling(500, 30_000, attempt)

@@ -4,28 +4,28 @@ import java.util.Map;
 import java.util.function.Function;
 
 /** The requests that pop and ack messages, and renew leases; {@code QueenClient} explains each. */
-record ConsumerRequests(Requests requests) {
+public record ConsumerRequests(Requests requests) {
   /** The outcome of a pop that has carried acks; see {@code AckAndPopResult}. */
-  record AckedPop(AckResult acked, boolean repeated, PopResponse popped, String popRefused) {
-    static final String NOT_SENT = "not_sent";
+  public record AckedPop(AckResult acked, boolean repeated, PopResponse popped, String popRefused) {
+    public static final String NOT_SENT = "not_sent";
   }
 
   /** The hangup may be null. */
-  PopResponse pop(PopQuery pop, Hangup hangup) {
+  public PopResponse pop(PopQuery pop, Hangup hangup) {
     return requests.send("GET", pop.target(), null, pop.waitMs(), hangup, pop::parse);
   }
 
-  AckResult ack(AckBody acks) {
+  public AckResult ack(AckBody acks) {
     Function<byte[], AckResult> parser = json -> AckResponse.parse(json, acks.size());
     return acks.send(body -> requests.post("/api/v1/ack/batch", body, parser));
   }
 
-  AckResult ack(String group, MessageRow message, AckStatus status, String error) {
+  public AckResult ack(String group, MessageRow message, AckStatus status, String error) {
     var body = AckBody.writeItem(new JsonBytes(256), group, message, status, error).raw('}');
     return requests.post("/api/v1/ack", body, json -> AckResponse.parse(json, 1));
   }
 
-  AckedPop ackAndPop(AckBody acks, PopQuery pop, Hangup hangup) {
+  public AckedPop ackAndPop(AckBody acks, PopQuery pop, Hangup hangup) {
     int bytesMax = pop.waitMs() > 0 ? PopQuery.WAITING_BODY_BYTES_MAX : PopQuery.BODY_BYTES_MAX;
     if (acks.size() == 0 || acks.sizeBytes() > bytesMax || !pop.carriesAcks()) {
       return new AckedPop(ack(acks), false, PopResponse.EMPTY, AckedPop.NOT_SENT);
@@ -42,7 +42,7 @@ record ConsumerRequests(Requests requests) {
         body -> requests.send("POST", pop.target(), body, pop.waitMs(), hangup, parser));
   }
 
-  int extendLease(String leaseId, int seconds) {
+  public int extendLease(String leaseId, int seconds) {
     var path = "/api/v1/lease/" + Requests.encode(leaseId) + "/extend";
     return requests.post(path, Map.of("seconds", seconds), Json::tree).path("renewed").asInt(0);
   }

@@ -25,12 +25,12 @@ final class Delivery {
   }
 
   /** The program's handler, or a wrapper around it. */
-  interface Handler {
+  public interface Handler {
     void handle(List<Job> messages) throws Exception;
   }
 
   /** The constructor of {@code JobFailedException}, which is not public. */
-  interface JobFailure {
+  public interface JobFailure {
     RuntimeException of(List<Job> jobs, Throwable cause, boolean isFinal);
   }
 

@@ -14,10 +14,10 @@ import java.util.concurrent.locks.LockSupport;
  * Gathers single messages into pushes: they wait in an {@link Outbox}, from which a {@link
  * BatchSender} takes them. Has a thread only while it has messages. Thread-safe.
  */
-final class Dispatcher {
+public final class Dispatcher {
   private static final long BACKOFF_NANOS = 500_000_000;
 
-  static final long PACE_MS_MAX = 1_000;
+  public static final long PACE_MS_MAX = 1_000;
 
   /** A push of more messages uses its request well, so the next one does not wait. */
   private static final int PACED_MESSAGES_MAX = 50;
@@ -29,7 +29,7 @@ final class Dispatcher {
   /** Whether it serves a client's blocking sends, which slow down near the rate limit. */
   private final boolean isShared;
 
-  Dispatcher(Requests requests, ProducerOptions options, boolean isShared) {
+  public Dispatcher(Requests requests, ProducerOptions options, boolean isShared) {
     this.isShared = isShared;
     pace = requests.pace();
     sender = new BatchSender(requests);
@@ -38,7 +38,7 @@ final class Dispatcher {
   }
 
   /** Pushes a batch on the caller's thread, and waits for no queue; see {@code Sender.offer}. */
-  static List<Future<Receipt>> offer(Requests requests, List<PendingMessage> batch) {
+  public static List<Future<Receipt>> offer(Requests requests, List<PendingMessage> batch) {
     var lanes = new HashMap<Lane.Key, Lane>();
     batch.forEach(message -> message.lane = lanes.computeIfAbsent(message.key, Lane::new));
     new BatchSender(requests).deliver(batch);
@@ -52,7 +52,7 @@ final class Dispatcher {
   }
 
   /** With {@code restartsTimeout}, the timeout restarts whenever another message is stored. */
-  CompletableFuture<Receipt> send(PendingMessage message, boolean restartsTimeout)
+  public CompletableFuture<Receipt> send(PendingMessage message, boolean restartsTimeout)
       throws InterruptedException {
     message.progressNanos = restartsTimeout ? sender::storedNanos : null;
     outbox.add(message);
@@ -60,7 +60,7 @@ final class Dispatcher {
   }
 
   /** Sends a message that halts no partition, and withdraws it at a timeout or an interrupt. */
-  Receipt sendAndWait(PendingMessage message, boolean restartsTimeout) {
+  public Receipt sendAndWait(PendingMessage message, boolean restartsTimeout) {
     message.isAwaited = true;
     try {
       var ignored = send(message, restartsTimeout);
@@ -89,22 +89,22 @@ final class Dispatcher {
     }
   }
 
-  void resume(String queue, String partition) {
+  public void resume(String queue, String partition) {
     outbox.resume(new Lane.Key(queue, partition));
   }
 
   /** Waits until all earlier messages are completed; false in a callback, which can't wait. */
-  boolean flush() throws InterruptedException {
+  public boolean flush() throws InterruptedException {
     return outbox.flush();
   }
 
   /** Refuses further messages. */
-  void close() {
+  public void close() {
     outbox.close();
   }
 
   /** Push requests so far, retries included. */
-  long pushes() {
+  public long pushes() {
     return sender.pushes();
   }
 

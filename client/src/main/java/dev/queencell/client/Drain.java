@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.function.Consumer;
 
 /** Handles the due jobs of a queue on the calling thread; see {@code QueenClient.drain}. */
-final class Drain {
+public final class Drain {
   /** A pop that does not wait may miss messages that the broker has yet to read. */
   private static final long WAIT_MS = 500;
 
   private Drain() {}
 
-  static void run(WorkerSettings settings) {
+  public static void run(WorkerSettings settings) {
     var requests = new ConsumerRequests(settings.requests());
     var pop = settings.pop().withDefaultBatch(JobScheduler.BATCH);
     var poll = pop.ofWorker(settings.leaseSeconds()).waitUpTo(WAIT_MS);

@@ -4,8 +4,8 @@ import dev.queencell.client.QueenTransportException.Failure;
 import java.util.List;
 
 /** The constructors of the API's exceptions for failed requests, which are not public. */
-record Failures(Refused refused, Unanswered unanswered) {
-  interface Refused {
+public record Failures(Refused refused, Unanswered unanswered) {
+  public interface Refused {
     QueenStatusException of(
         String request,
         int status,
@@ -16,7 +16,7 @@ record Failures(Refused refused, Unanswered unanswered) {
         List<String> differingOptions);
   }
 
-  interface Unanswered {
+  public interface Unanswered {
     QueenTransportException of(String request, Failure failure, Throwable cause, boolean connected);
   }
 }

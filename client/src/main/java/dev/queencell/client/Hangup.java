@@ -10,7 +10,7 @@ import java.io.InterruptedIOException;
  * message stays leased to a consumer that never saw it. Only a thread that has sent nothing yet is
  * interrupted. Thread-safe.
  */
-final class Hangup {
+public final class Hangup {
   /** The thread that is inside a poll; null between polls. */
   private Thread polling;
 
@@ -22,7 +22,7 @@ final class Hangup {
   private boolean requested;
 
   /** Ends the poll in flight, and prevents all later ones. */
-  synchronized void request() {
+  public synchronized void request() {
     if (requested) {
       return;
     }
@@ -35,7 +35,7 @@ final class Hangup {
   }
 
   /** Begins a poll of the calling thread, which calls {@link #end}; false after a hangup. */
-  synchronized boolean begin() {
+  public synchronized boolean begin() {
     polling = requested ? null : Thread.currentThread();
     return !requested;
   }
@@ -63,7 +63,7 @@ final class Hangup {
   }
 
   /** Ends a poll, and clears the interrupt that a hangup may have left. */
-  synchronized void end() {
+  public synchronized void end() {
     polling = null;
     var ignored = Thread.interrupted();
   }

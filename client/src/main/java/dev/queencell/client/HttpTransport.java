@@ -26,7 +26,7 @@ import tools.jackson.core.JacksonException;
  * <p>There are no cookies, redirects, compression or retries. Thread-safe; blocks the calling
  * thread, which should be a virtual one.
  */
-final class HttpTransport implements AutoCloseable {
+public final class HttpTransport implements AutoCloseable {
   private static final int ERROR_TEXT_MAX = 300;
 
   /** A body up to this size is copied behind the head, so that both are sent in one write. */
@@ -72,7 +72,7 @@ final class HttpTransport implements AutoCloseable {
   }
 
   /** Only an {@code https} URL gets its {@code tls}, which takes time to set up. */
-  HttpTransport(URI baseUrl, PoolLimits limits, Supplier<Tls> tls, Failures failures) {
+  public HttpTransport(URI baseUrl, PoolLimits limits, Supplier<Tls> tls, Failures failures) {
     this(baseUrl, limits, isHttps(baseUrl) ? tls.get() : null, failures, null);
   }
 
@@ -87,7 +87,7 @@ final class HttpTransport implements AutoCloseable {
   }
 
   /** A transport to the same server with a separate pool, which closes with this one. */
-  HttpTransport isolated(PoolLimits limits) {
+  public HttpTransport isolated(PoolLimits limits) {
     return new HttpTransport(baseUrl, limits, pool.tls, failures, pool);
   }
 
@@ -160,7 +160,7 @@ final class HttpTransport implements AutoCloseable {
     return response;
   }
 
-  void discardIdleConnections() {
+  public void discardIdleConnections() {
     pool.discardIdle();
   }
 
@@ -239,7 +239,7 @@ final class HttpTransport implements AutoCloseable {
   }
 
   /** Requests so far that waited for a connection. */
-  long connectionWaits() {
+  public long connectionWaits() {
     return pool.waits();
   }
 

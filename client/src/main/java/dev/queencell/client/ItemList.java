@@ -3,32 +3,32 @@ package dev.queencell.client;
 import java.util.function.Function;
 
 /** A request body that is one list of items, written directly as JSON bytes. Not thread-safe. */
-class ItemList {
-  static final byte[] PARTITION = JsonBytes.ascii(",\"partition\":");
+public class ItemList {
+  public static final byte[] PARTITION = JsonBytes.ascii(",\"partition\":");
 
   private static final byte[] TRANSACTION = JsonBytes.ascii(",\"transactionId\":");
   private static final byte[] PAYLOAD = JsonBytes.ascii(",\"payload\":");
 
-  final JsonBytes json = new JsonBytes(1024);
+  public final JsonBytes json = new JsonBytes(1024);
   private final int openingBytes;
   private int size;
 
   /** Starts with the document up to its first item. */
-  ItemList(byte[] opening) {
+  public ItemList(byte[] opening) {
     openingBytes = json.raw(opening).length();
   }
 
-  int size() {
+  public int size() {
     return size;
   }
 
   /** The length of the closed document. */
-  int sizeBytes() {
+  public int sizeBytes() {
     return json.length() + 2;
   }
 
   /** Where the next item goes. */
-  JsonBytes next() {
+  public JsonBytes next() {
     if (size++ > 0) {
       json.raw(',');
     }
@@ -36,7 +36,7 @@ class ItemList {
   }
 
   /** Runs code that adds items, and takes them back if the document then exceeds a size. */
-  boolean addWithin(int bytesMax, Runnable adding) {
+  public boolean addWithin(int bytesMax, Runnable adding) {
     int lengthBefore = json.length();
     int sizeBefore = size;
     adding.run();
@@ -49,7 +49,7 @@ class ItemList {
   }
 
   /** Ends a pushed item whose queue and partition have been written. */
-  void endMessage(String transactionId, byte[] payload, int offset, int length) {
+  public void endMessage(String transactionId, byte[] payload, int offset, int length) {
     if (transactionId != null) {
       json.raw(TRANSACTION).string(transactionId);
     }
@@ -57,12 +57,12 @@ class ItemList {
   }
 
   /** Closes the document, which then takes no item until it is emptied. */
-  JsonBytes closed() {
+  public JsonBytes closed() {
     return json.raw(']').raw('}');
   }
 
   /** Closes the document and passes it to {@code request}; more items can be added afterwards. */
-  <T> T send(Function<JsonBytes, T> request) {
+  public <T> T send(Function<JsonBytes, T> request) {
     try {
       return request.apply(closed());
     } finally {
@@ -70,7 +70,7 @@ class ItemList {
     }
   }
 
-  void clear() {
+  public void clear() {
     json.truncate(openingBytes);
     size = 0;
   }

@@ -17,11 +17,11 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /** A transport's default TLS, in which the JDK verifies the server's certificate and name. */
-final class JdkTls implements Tls {
+public final class JdkTls implements Tls {
   private final SSLSocketFactory sockets;
 
   /** Trusts these certificates, or the JDK's authorities if there are none. */
-  JdkTls(List<Certificate> trusted) {
+  public JdkTls(List<Certificate> trusted) {
     try {
       var context = SSLContext.getInstance("TLS");
       context.init(null, trusted.isEmpty() ? null : new TrustManager[] {new Trust(trusted)}, null);

@@ -7,7 +7,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
 
 /** A message in a worker's hands, which its handler may complete itself. Thread-safe. */
-final class Job extends MessageRow {
+public final class Job extends MessageRow {
   private final List<Job> ofPop;
   private final BooleanSupplier isStopping;
   private volatile boolean isCompleted;
@@ -21,7 +21,7 @@ final class Job extends MessageRow {
     this.isStopping = isStopping;
   }
 
-  static List<Job> allOf(PopResponse response, BooleanSupplier isStopping) {
+  public static List<Job> allOf(PopResponse response, BooleanSupplier isStopping) {
     var jobs = new ArrayList<Job>(response.size());
     while (jobs.size() < response.size()) {
       jobs.add(new Job(response, jobs, isStopping));
@@ -29,12 +29,12 @@ final class Job extends MessageRow {
     return jobs;
   }
 
-  boolean isStopping() {
+  public boolean isStopping() {
     return isStopping.getAsBoolean();
   }
 
   /** Runs the transaction with which the handler completes the job. */
-  void complete(Runnable transaction) {
+  public void complete(Runnable transaction) {
     if (isCompleted) {
       throw new IllegalStateException("job " + transactionId() + " is completed already");
     }
@@ -55,7 +55,7 @@ final class Job extends MessageRow {
   }
 
   /** In a {@code span} queue, the earlier messages of its partition are completed too. */
-  void noteCompleted() {
+  public void noteCompleted() {
     var covered = ofPop.subList(delivery() == DeliveryMode.SPAN ? 0 : index, index + 1);
     covered.stream().filter(this::samePartition).forEach(job -> job.isCompleted = true);
   }

@@ -23,10 +23,10 @@ import tools.jackson.databind.module.SimpleModule;
  * one JSON value, which is sent and received byte for byte. Payloads have {@linkplain Payloads
  * their own mapper}.
  */
-final class Json {
+public final class Json {
   private static final String BODY = "body";
 
-  static final JsonMapper MAPPER =
+  public static final JsonMapper MAPPER =
       JsonMapper.builder()
           // A response leaves out a number or a flag that has its default.
           .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
@@ -39,20 +39,20 @@ final class Json {
 
   private Json() {}
 
-  static JsonNode tree(byte[] json) {
+  public static JsonNode tree(byte[] json) {
     return MAPPER.readTree(json);
   }
 
-  static <T> T read(byte[] json, Class<T> type) {
+  public static <T> T read(byte[] json, Class<T> type) {
     return MAPPER.readerFor(type).withAttribute(BODY, json).readValue(json);
   }
 
   /** The exception for a response that does not have the documented format. */
-  static JacksonException malformed(String what) {
+  public static JacksonException malformed(String what) {
     return new StreamReadException(what);
   }
 
-  static byte[] bytes(Object value) {
+  public static byte[] bytes(Object value) {
     try {
       return MAPPER.writeValueAsBytes(value);
     } catch (JacksonException e) {
@@ -61,7 +61,7 @@ final class Json {
   }
 
   /** The fields with one more; null leaves that field out. */
-  static Map<String, Object> with(Map<String, Object> fields, String name, Object value) {
+  public static Map<String, Object> with(Map<String, Object> fields, String name, Object value) {
     var changed = new LinkedHashMap<>(fields);
     changed.compute(name, (key, before) -> value);
     return changed;

@@ -8,69 +8,69 @@ import java.util.HexFormat;
  * A growable buffer into which JSON text is written directly as bytes, without an intermediate tree
  * or strings. It does no validation; the caller keeps the document well formed. Not thread-safe.
  */
-final class JsonBytes {
+public final class JsonBytes {
 
   private byte[] buffer;
   private int length;
 
-  JsonBytes(int capacityBytes) {
+  public JsonBytes(int capacityBytes) {
     buffer = new byte[capacityBytes];
   }
 
   /** Wraps a finished document. */
-  JsonBytes(byte[] document) {
+  public JsonBytes(byte[] document) {
     buffer = document;
     length = document.length;
   }
 
-  byte[] buffer() {
+  public byte[] buffer() {
     return buffer;
   }
 
-  int length() {
+  public int length() {
     return length;
   }
 
   /** A copy of what has been written. */
-  byte[] toArray() {
+  public byte[] toArray() {
     return Arrays.copyOf(buffer, length);
   }
 
   /** Discards everything after this length. */
-  JsonBytes truncate(int newLength) {
+  public JsonBytes truncate(int newLength) {
     length = newLength;
     return this;
   }
 
   /** Empties the buffer, and frees its memory. */
-  void discard() {
+  public void discard() {
     buffer = new byte[0];
     length = 0;
   }
 
-  JsonBytes raw(JsonBytes source) {
+  public JsonBytes raw(JsonBytes source) {
     return raw(source.buffer, 0, source.length);
   }
 
-  JsonBytes raw(byte[] source, int offset, int count) {
+  public JsonBytes raw(byte[] source, int offset, int count) {
     reserve(count);
     System.arraycopy(source, offset, buffer, length, count);
     length += count;
     return this;
   }
 
-  JsonBytes raw(byte[] source) {
+  public JsonBytes raw(byte[] source) {
     return raw(source, 0, source.length);
   }
 
-  JsonBytes raw(char ascii) {
+  public JsonBytes raw(char ascii) {
     reserve(1);
     buffer[length++] = (byte) ascii;
     return this;
   }
 
   /** Text of ASCII characters that need no escape, without quotes. */
-  JsonBytes asciiText(String text) {
+  public JsonBytes asciiText(String text) {
     reserve(text.length());
     for (int i = 0; i < text.length(); i++) {
       buffer[length++] = (byte) text.charAt(i);
@@ -79,7 +79,7 @@ final class JsonBytes {
   }
 
   /** A quoted, escaped string. */
-  JsonBytes string(String text) {
+  public JsonBytes string(String text) {
     raw('"');
     var utf8 = text.getBytes(StandardCharsets.UTF_8);
     int from = 0;
@@ -97,14 +97,14 @@ final class JsonBytes {
   }
 
   /** Ensures capacity for {@code count} more bytes. */
-  void reserve(int count) {
+  public void reserve(int count) {
     if (buffer.length - length < count) {
       buffer = Arrays.copyOf(buffer, Math.max(buffer.length * 2, length + count));
     }
   }
 
   /** The bytes of an ASCII text, for constants. */
-  static byte[] ascii(String text) {
+  public static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 }

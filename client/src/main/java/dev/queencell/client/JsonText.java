@@ -10,14 +10,14 @@ import tools.jackson.core.JacksonException;
  * one. It follows only strings and nesting, so numbers and literals are not validated. A step
  * beyond the text's end throws {@link IndexOutOfBoundsException}.
  */
-record JsonText(byte[] bytes) {
+public record JsonText(byte[] bytes) {
   private static final VarHandle WORDS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
   private static final long ONES = 0x0101010101010101L;
   private static final long HIGH_BITS = 0x8080808080808080L;
 
   /** An open quote or bracket would reach into the next message; the server checks the rest. */
-  static byte[] requireOneValue(byte[] payload) {
+  public static byte[] requireOneValue(byte[] payload) {
     if (!new JsonText(payload).isOneValue()) {
       throw new IllegalArgumentException("the payload is not one JSON value");
     }
@@ -25,7 +25,7 @@ record JsonText(byte[] bytes) {
   }
 
   /** Whether the text is one value, with nothing but white space around it. */
-  boolean isOneValue() {
+  public boolean isOneValue() {
     try {
       int at = afterValue(afterSpace(0));
       while (at < bytes.length && (bytes[at] & 0xff) <= ' ') {

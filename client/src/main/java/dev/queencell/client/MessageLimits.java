@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * The rules by which every cell refuses a message, whatever its plan and queue, for a sender that
  * must know before it sends. {@code ProducerIT} checks that the broker agrees.
  */
-final class MessageLimits {
+public final class MessageLimits {
   private static final int NAME_BYTES_MAX = 255;
   private static final int ID_BYTES_MAX = 65_535;
   private static final int HEADERS_MAX = 32;
@@ -22,7 +22,7 @@ final class MessageLimits {
 
   private MessageLimits() {}
 
-  static void checkName(String field, String name) {
+  public static void checkName(String field, String name) {
     require(!name.isEmpty(), field + " is empty");
     require(
         !UNFIT_FOR_PATH.matcher(name).find(),
@@ -30,7 +30,7 @@ final class MessageLimits {
     checkText(field, name, NAME_BYTES_MAX);
   }
 
-  static void checkId(String id) {
+  public static void checkId(String id) {
     checkText("the transaction id", id, ID_BYTES_MAX);
   }
 
@@ -39,7 +39,7 @@ final class MessageLimits {
     requireAtMost("the length in bytes of " + field, text.getBytes(UTF_8).length, bytesMax);
   }
 
-  static void checkHeaders(Map<String, String> headers) {
+  public static void checkHeaders(Map<String, String> headers) {
     var own = new HashMap<>(headers);
     own.remove(TraceContext.PARENT);
     own.remove(TraceContext.STATE);
@@ -47,7 +47,7 @@ final class MessageLimits {
     requireAtMost("the headers' length in bytes", Json.bytes(own).length, HEADERS_BYTES_MAX);
   }
 
-  static void checkPayload(byte[] payload) {
+  public static void checkPayload(byte[] payload) {
     requireAtMost("the payload's length in bytes", payload.length, PAYLOAD_BYTES_MAX);
   }
 

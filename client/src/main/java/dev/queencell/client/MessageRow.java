@@ -5,19 +5,19 @@ import java.util.Arrays;
 import java.util.List;
 
 /** One message of a {@link PopResponse}; {@code PoppedMessage} explains its fields. Immutable. */
-class MessageRow {
+public class MessageRow {
 
   private static final List<String> NAMES = new ArrayList<>();
   static final int TRANSACTION_ID = column("transactionId");
   static final int PARTITION_ID = column("partitionId");
-  static final int PARTITION = column("partition");
-  static final int LEASE_ID = column("leaseId");
-  static final int ID = column("id");
-  static final int CREATED_AT = column("createdAt");
-  static final int PAYLOAD = column("data");
+  public static final int PARTITION = column("partition");
+  public static final int LEASE_ID = column("leaseId");
+  public static final int ID = column("id");
+  public static final int CREATED_AT = column("createdAt");
+  public static final int PAYLOAD = column("data");
   private static final int ATTEMPT = column("deliveryAttempt");
-  static final int OFFSET = column("offset");
-  static final int HEADERS = column("headers");
+  public static final int OFFSET = column("offset");
+  public static final int HEADERS = column("headers");
   private static final int QUEUE = column("queue");
   private static final int DELIVERY = column("delivery");
   private static final int SUSPECT = column("suspect");
@@ -29,11 +29,11 @@ class MessageRow {
   private static final byte[] ORDERED = JsonBytes.ascii("\"ordered\"");
   private static final byte[] NULL = JsonBytes.ascii("null");
 
-  final PopResponse response;
-  final Rows rows;
-  final int index;
+  public final PopResponse response;
+  public final Rows rows;
+  public final int index;
 
-  MessageRow(PopResponse response, int index) {
+  public MessageRow(PopResponse response, int index) {
     this.response = response;
     this.index = index;
     rows = response.rows();
@@ -44,27 +44,27 @@ class MessageRow {
     return NAMES.size() - 1;
   }
 
-  String string(int field) {
+  public String string(int field) {
     return rows.string(index, field);
   }
 
-  String queue() {
+  public String queue() {
     return response.queue().isEmpty() ? string(QUEUE) : response.queue();
   }
 
-  String transactionId() {
+  public String transactionId() {
     return string(TRANSACTION_ID);
   }
 
-  String partitionId() {
+  public String partitionId() {
     return string(PARTITION_ID);
   }
 
-  boolean isLeased() {
+  public boolean isLeased() {
     return !string(LEASE_ID).isEmpty();
   }
 
-  DeliveryMode delivery() {
+  public DeliveryMode delivery() {
     if (rows.is(index, DELIVERY, SHARED) || rows.isTrue(index, UNORDERED)) {
       return DeliveryMode.SHARED;
     }
@@ -72,19 +72,19 @@ class MessageRow {
   }
 
   /** Whether its last lease expired, so that it may have crashed its worker. */
-  boolean isSuspect() {
+  public boolean isSuspect() {
     return rows.isTrue(index, SUSPECT);
   }
 
-  int deliveryAttempt() {
+  public int deliveryAttempt() {
     return (int) rows.number(index, ATTEMPT);
   }
 
-  boolean lastAttempt() {
+  public boolean lastAttempt() {
     return rows.isTrue(index, LAST_ATTEMPT);
   }
 
-  boolean samePartition(MessageRow other) {
+  public boolean samePartition(MessageRow other) {
     return hasSame(PARTITION_ID, other);
   }
 

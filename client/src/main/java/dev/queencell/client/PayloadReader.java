@@ -17,13 +17,13 @@ import tools.jackson.databind.json.JsonMapper;
  * Reads a payload, and refuses an object that has none of its type's properties. A mapper that
  * ignores unknown properties would turn a job of another type into one of defaults.
  */
-final class PayloadReader extends DeserializationProblemHandler {
+public final class PayloadReader extends DeserializationProblemHandler {
   /** By the object that lacks them, since nested objects report theirs too. */
   private final IdentityHashMap<Object, Set<String>> unknownNames = new IdentityHashMap<>(2);
 
   private PayloadReader() {}
 
-  static Object read(JsonMapper mapper, JavaType type, byte[] json) throws IOException {
+  public static Object read(JsonMapper mapper, JavaType type, byte[] json) throws IOException {
     var reader = new PayloadReader();
     // Before 3.2, Jackson counts a missing field as null, so a new one would fail all waiting jobs.
     var lenient =

@@ -19,13 +19,13 @@ import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.std.ToStringSerializer;
 
 /**
- * The mapper of {@link Codec#json}. Its format is that of Jackson 2, and must stay: a stored job
+ * The mapper of {@code Codec.json}. Its format is that of Jackson 2, and must stay: a stored job
  * outlives the library that wrote it. Jackson's own preset covers only a part of that format.
  */
-final class Payloads {
+public final class Payloads {
   private static final int DEPTH_MAX = 1_000;
 
-  static final JsonMapper MAPPER =
+  public static final JsonMapper MAPPER =
       JsonMapper.builder(
               JsonFactory.builderWithJackson2Defaults()
                   .streamReadConstraints(

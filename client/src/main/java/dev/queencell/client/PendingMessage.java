@@ -10,12 +10,12 @@ import java.util.function.LongSupplier;
  * A producer's pending message, from the call of {@code send} until its future completes. The push
  * that took the message may modify it.
  */
-final class PendingMessage {
+public final class PendingMessage {
   /** Covers the message's objects in memory, and its names and quotes in a push. */
   private static final int OVERHEAD_BYTES = 256;
 
   /** The constructor of {@link SendException}, which is not public. */
-  interface Failure {
+  public interface Failure {
     SendException of(
         Reason reason, String text, Throwable cause, String id, boolean outcomeUnknown);
   }
@@ -54,7 +54,7 @@ final class PendingMessage {
   private Receipt receipt;
   private SendException failure;
 
-  PendingMessage(
+  public PendingMessage(
       String queue,
       String partition,
       String transactionId,

@@ -3,5 +3,5 @@ package dev.queencell.client;
 /**
  * The size and timeouts of a {@link ConnectionPool}; {@code QueenTransport.Options} explains each.
  */
-record PoolLimits(
+public record PoolLimits(
     int connectionsMax, long connectTimeoutMs, long responseTimeoutMs, int idleConnectionsMax) {}

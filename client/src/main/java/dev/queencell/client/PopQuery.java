@@ -5,20 +5,20 @@ package dev.queencell.client;
  *
  * @param queue empty for a pop by namespace or task
  */
-record PopQuery(String target, String queue, String group, long waitMs) {
+public record PopQuery(String target, String queue, String group, long waitMs) {
   /** The server's bound on the acks in the body of a pop. */
   static final int BODY_BYTES_MAX = 64 * 1024;
 
   /** A proxy keeps a waiting pop's body up to this size, to repeat it after a broker's crash. */
   static final int WAITING_BODY_BYTES_MAX = 2 * 1024;
 
-  PopQuery with(String name, Object value) {
+  public PopQuery with(String name, Object value) {
     var parameter =
         (target.contains("?") ? "&" : "?") + name + "=" + Requests.encode(value.toString());
     return new PopQuery(target + parameter, queue, group, waitMs);
   }
 
-  PopQuery waitUpTo(long timeoutMs) {
+  public PopQuery waitUpTo(long timeoutMs) {
     return new PopQuery(
         with("wait", true).with("timeout", timeoutMs).target, queue, group, timeoutMs);
   }

@@ -10,7 +10,7 @@ import tools.jackson.databind.node.ObjectNode;
  * @param queue that of the request; empty for a pop by namespace or task
  * @param group that of the request; empty for the default group
  */
-record PopResponse(Rows rows, String queue, String group) {
+public record PopResponse(Rows rows, String queue, String group) {
   private static final byte[][] FIELDS =
       Rows.columns("prefetch", "acknowledged", "popRefused", "undeclaredSpan");
   private static final int PREFETCH = 0;
@@ -18,14 +18,14 @@ record PopResponse(Rows rows, String queue, String group) {
   private static final int POP_REFUSED = 2;
   private static final int UNDECLARED_SPAN = 3;
 
-  static final PopResponse EMPTY = new PopResponse(JsonBytes.ascii("{}"), "", "");
+  public static final PopResponse EMPTY = new PopResponse(JsonBytes.ascii("{}"), "", "");
 
-  PopResponse(byte[] body, String queue, String group) {
+  public PopResponse(byte[] body, String queue, String group) {
     this(new Rows(body, Rows.Shape.UNDER_MESSAGES, MessageRow.COLUMNS, FIELDS), queue, group);
   }
 
   /** A response with one message that no pop has brought. */
-  static PopResponse ofOne(
+  public static PopResponse ofOne(
       String queue, ObjectNode fields, Map<String, String> headers, byte[] payload) {
     var row = Json.bytes(fields.putPOJO("headers", headers));
     var json = new JsonBytes(payload.length).asciiText("{\"messages\":[{\"data\":").raw(payload);
@@ -33,40 +33,40 @@ record PopResponse(Rows rows, String queue, String group) {
     return new PopResponse(json.toArray(), queue, "");
   }
 
-  int size() {
+  public int size() {
     return rows.size();
   }
 
   /** Empty without a message, and for a pop that has acked itself. */
-  String leaseId() {
+  public String leaseId() {
     return size() == 0 ? "" : rows.string(0, MessageRow.LEASE_ID);
   }
 
   /** The outcome of the acks that the pop has carried. */
-  JsonNode acknowledged() {
+  public JsonNode acknowledged() {
     return rows.field(ACKNOWLEDGED);
   }
 
-  String popRefused() {
+  public String popRefused() {
     return rows.field(POP_REFUSED).asString("");
   }
 
   /** Whether a worker may hold the queue's jobs before it can start them. */
-  boolean allowsPrefetch() {
+  public boolean allowsPrefetch() {
     return rows.field(PREFETCH).asBoolean(false);
   }
 
   /** Whether an earlier pop has made a worker's group {@code span}, though no option says so. */
-  boolean isUndeclaredSpan() {
+  public boolean isUndeclaredSpan() {
     return rows.field(UNDECLARED_SPAN).asBoolean(false);
   }
 
-  int sizeBytes() {
+  public int sizeBytes() {
     return rows.bytes.length;
   }
 
   /** A pop may mix modes: {@code SPAN} if any message has it, else {@code SHARED} if any has. */
-  DeliveryMode mode() {
+  public DeliveryMode mode() {
     var mode = DeliveryMode.ORDERED;
     for (int i = 0; i < size() && mode != DeliveryMode.SPAN; i++) {
       var own = new MessageRow(this, i).delivery();

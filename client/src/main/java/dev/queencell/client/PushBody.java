@@ -3,8 +3,8 @@ package dev.queencell.client;
 import java.util.Objects;
 
 /** The body of a push. Not thread-safe. */
-final class PushBody extends ItemList {
-  static final String PATH = "/api/v1/push";
+public final class PushBody extends ItemList {
+  public static final String PATH = "/api/v1/push";
 
   private static final byte[] OPEN = JsonBytes.ascii("{\"items\":[");
   private static final byte[] QUEUE = JsonBytes.ascii("{\"queue\":");
@@ -15,12 +15,12 @@ final class PushBody extends ItemList {
   private String lastQueue;
   private String lastPartition;
 
-  PushBody() {
+  public PushBody() {
     super(OPEN);
   }
 
   /** Begins an item, which {@link #endMessage} ends. */
-  JsonBytes begin(String queue, String partition) {
+  public JsonBytes begin(String queue, String partition) {
     if (!queue.equals(lastQueue) || !Objects.equals(partition, lastPartition)) {
       lastQueue = queue;
       lastPartition = partition;
@@ -32,7 +32,7 @@ final class PushBody extends ItemList {
     return next().raw(address);
   }
 
-  static String partitionOrDefault(String name) {
+  public static String partitionOrDefault(String name) {
     return name == null || name.isEmpty() ? "Default" : name;
   }
 }

@@ -5,16 +5,16 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /** The response to a push. Statuses are parsed at once, and the rest on demand. Immutable. */
-record PushResponse(byte[] body, List<PushStatus> statuses) {
+public record PushResponse(byte[] body, List<PushStatus> statuses) {
   private static final byte[][] STATUS = Rows.columns("status");
   private static final byte[] QUEUED = JsonBytes.ascii("\"queued\"");
 
   /**
    * Why an item failed, as one of the {@link Codes} and as text; both are empty for a stored one.
    */
-  record Failure(String code, String text) {}
+  public record Failure(String code, String text) {}
 
-  static PushResponse parse(byte[] body, int expected) {
+  public static PushResponse parse(byte[] body, int expected) {
     var rows = new Rows(body, Rows.Shape.ARRAY, STATUS);
     if (rows.size() != expected) {
       throw Json.malformed("%d rows for %d items".formatted(rows.size(), expected));
@@ -34,14 +34,14 @@ record PushResponse(byte[] body, List<PushStatus> statuses) {
     };
   }
 
-  List<Failure> failures() {
+  public List<Failure> failures() {
     var rows = columns("code", "error");
     return IntStream.range(0, rows.size())
         .mapToObj(i -> new Failure(rows.string(i, 0), rows.string(i, 1)))
         .toList();
   }
 
-  Rows columns(String... names) {
+  public Rows columns(String... names) {
     return new Rows(body, Rows.Shape.ARRAY, Rows.columns(names));
   }
 }

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
  * the next request. Producers and consumers in all processes then keep a reserve in their shared
  * token bucket, instead of competing for its last token. Thread-safe.
  */
-final class RatePace {
+public final class RatePace {
   private static final double RESERVE_OF_BURST = 0.4;
   private static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final Pattern POLICY = Pattern.compile("\"requests\";q=(\\d{1,9});w=(\\d{1,9})");
@@ -30,7 +30,7 @@ final class RatePace {
   }
 
   /** The time in which the bucket refills to its reserve; 0 above the reserve. */
-  long shortfallMs() {
+  public long shortfallMs() {
     var reading = latest;
     if (reading == null || System.nanoTime() - reading.atNanos > VALID_NANOS) {
       return 0;

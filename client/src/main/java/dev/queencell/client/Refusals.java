@@ -3,26 +3,26 @@ package dev.queencell.client;
 import dev.queencell.client.SendException.Reason;
 
 /** Classifies failed requests. */
-final class Refusals {
+public final class Refusals {
   private Refusals() {}
 
-  static boolean isRateLimit(Throwable failure) {
+  public static boolean isRateLimit(Throwable failure) {
     return failure instanceof QueenStatusException e && e.code().equals(Codes.RATE_LIMITED);
   }
 
-  static boolean isTemporary(QueenException failure) {
+  public static boolean isTemporary(QueenException failure) {
     return !(failure instanceof QueenStatusException e) || e.status() >= 500 || e.status() == 429;
   }
 
   /** What the response's {@code Retry-After} demands; 0 without one. */
-  static long retryAfterMs(QueenException failure) {
+  public static long retryAfterMs(QueenException failure) {
     return failure instanceof QueenStatusException e
         ? Math.max(0, e.retryAfterSeconds()) * 1000L
         : 0;
   }
 
   /** The reason of a failure that concerns a single message. */
-  static Reason reasonOf(Throwable failure) {
+  public static Reason reasonOf(Throwable failure) {
     return switch (failure) {
       case SendException e -> e.reason();
       case QueenStatusException e -> blamesMessage(e) ? Reason.INVALID : Reason.REFUSED;

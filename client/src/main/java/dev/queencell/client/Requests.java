@@ -15,14 +15,14 @@ import tools.jackson.databind.JsonNode;
  *
  * @param attemptsMax how often a request is sent while it gets a 429
  */
-record Requests(HttpTransport http, Headers headers, int attemptsMax, RatePace pace) {
+public record Requests(HttpTransport http, Headers headers, int attemptsMax, RatePace pace) {
   /** A long poll's HTTP timeout is its wait plus this margin. */
   private static final long WAIT_MARGIN_MS = 5_000;
 
   /** What a parser gets after a 204. */
   private static final byte[] NO_CONTENT = JsonBytes.ascii("{}");
 
-  Requests(HttpTransport http, Caller caller) {
+  public Requests(HttpTransport http, Caller caller) {
     var headers =
         new Headers()
             .with("Host", caller.host())
@@ -31,12 +31,12 @@ record Requests(HttpTransport http, Headers headers, int attemptsMax, RatePace p
     this(http, headers, 1, new RatePace(http.warnings));
   }
 
-  Requests retrying(int attempts) {
+  public Requests retrying(int attempts) {
     return new Requests(http, headers, attempts, pace);
   }
 
   /** The same caller, whose pushed messages get this trace context from the request's headers. */
-  Requests traced(Map<String, String> trace) {
+  public Requests traced(Map<String, String> trace) {
     if (!trace.containsKey(TraceContext.PARENT)) {
       return this;
     }
@@ -45,28 +45,28 @@ record Requests(HttpTransport http, Headers headers, int attemptsMax, RatePace p
     return new Requests(http, traced, attemptsMax, pace);
   }
 
-  Warnings warnings() {
+  public Warnings warnings() {
     return http.warnings;
   }
 
-  <T> T get(String path, Class<T> type) {
+  public <T> T get(String path, Class<T> type) {
     return call("GET", path, null, 0, type);
   }
 
-  <T> T post(String path, Object request, Class<T> type) {
+  public <T> T post(String path, Object request, Class<T> type) {
     return call("POST", path, request, 0, type);
   }
 
-  <T> T post(String path, Object request, Function<byte[], T> parser) {
+  public <T> T post(String path, Object request, Function<byte[], T> parser) {
     return send("POST", path, request, 0, null, parser);
   }
 
   /** False when there was nothing to delete. */
-  boolean delete(String path) {
+  public boolean delete(String path) {
     return call("DELETE", path, null, 0, JsonNode.class).path("deleted").asBoolean(false);
   }
 
-  <T> T call(String method, String path, Object request, long waitMs, Class<T> type) {
+  public <T> T call(String method, String path, Object request, long waitMs, Class<T> type) {
     return send(method, path, request, waitMs, null, body -> Json.read(body, type));
   }
 
@@ -76,7 +76,7 @@ record Requests(HttpTransport http, Headers headers, int attemptsMax, RatePace p
    * @param request {@link JsonBytes}, a value for {@link Json#bytes}, or null for no body
    * @param hangup may end the request early; null for none
    */
-  <T> T send(
+  public <T> T send(
       String method,
       String path,
       Object request,
@@ -102,7 +102,7 @@ record Requests(HttpTransport http, Headers headers, int attemptsMax, RatePace p
   }
 
   /** Posts without a retry; {@code whenSent} runs once the body has been written. */
-  <T> T postOnce(
+  public <T> T postOnce(
       String path,
       JsonBytes body,
       long timeoutMsMax,
@@ -125,7 +125,7 @@ record Requests(HttpTransport http, Headers headers, int attemptsMax, RatePace p
   }
 
   /** Waits for the sake of the rate limit. */
-  void pause(long waitMs) {
+  public void pause(long waitMs) {
     try {
       Thread.sleep(waitMs);
     } catch (InterruptedException e) {
@@ -135,7 +135,7 @@ record Requests(HttpTransport http, Headers headers, int attemptsMax, RatePace p
   }
 
   /** Percent-encodes for a path segment and for a query value alike. */
-  static String encode(String text) {
+  public static String encode(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 }

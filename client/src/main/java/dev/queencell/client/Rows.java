@@ -11,11 +11,11 @@ import tools.jackson.databind.node.MissingNode;
  * accessed. Field names are compared as they are written, without unescaping. Immutable once
  * parsed.
  */
-final class Rows {
+public final class Rows {
   private static final byte[] MESSAGES = JsonBytes.ascii("messages\"");
   private static final byte[] TRUE = JsonBytes.ascii("true");
 
-  final byte[] bytes;
+  public final byte[] bytes;
   private final JsonText text;
   private final byte[][] columns;
 
@@ -136,11 +136,11 @@ final class Rows {
   }
 
   /** Where a value begins, with its quote or bracket. */
-  int start(int row, int column) {
+  public int start(int row, int column) {
     return bounds[2 * (row * columns.length + column)];
   }
 
-  int end(int row, int column) {
+  public int end(int row, int column) {
     return bounds[2 * (row * columns.length + column) + 1];
   }
 
@@ -155,7 +155,7 @@ final class Rows {
   }
 
   /** A whole number without a sign; 0 when the value is something else. */
-  long number(int row, int column) {
+  public long number(int row, int column) {
     long number = 0;
     for (int i = start(row, column); i < end(row, column); i++) {
       if (bytes[i] < '0' || bytes[i] > '9') {
@@ -167,7 +167,7 @@ final class Rows {
   }
 
   /** A string; empty when the value is absent or something else. */
-  String string(int row, int column) {
+  public String string(int row, int column) {
     int start = start(row, column);
     int length = end(row, column) - start;
     if (length == 0 || bytes[start] != '"') {
@@ -178,7 +178,7 @@ final class Rows {
   }
 
   /** A value as a tree, which is a missing node when the value is absent. */
-  JsonNode tree(int row, int column) {
+  public JsonNode tree(int row, int column) {
     return Json.tree(Arrays.copyOfRange(bytes, start(row, column), end(row, column)));
   }
 }

@@ -5,6 +5,6 @@ import java.net.Socket;
 import javax.net.ssl.SSLSocket;
 
 /** Performs the TLS handshake on a connected socket, and verifies the server. */
-interface Tls {
+public interface Tls {
   SSLSocket handshake(Socket tcp, String host, int port) throws IOException;
 }

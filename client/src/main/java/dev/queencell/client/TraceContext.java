@@ -9,9 +9,9 @@ import java.util.regex.Pattern;
  * Context</a>. The server stores a message's own headers unchecked, so the library applies the
  * server's rules itself; {@code TraceContextTest} checks that the two agree.
  */
-final class TraceContext {
-  static final String PARENT = "traceparent";
-  static final String STATE = "tracestate";
+public final class TraceContext {
+  public static final String PARENT = "traceparent";
+  public static final String STATE = "tracestate";
 
   private static final int STATE_MEMBERS_MAX = 32;
   private static final int STATE_CHARS_MAX = 512;
@@ -28,7 +28,7 @@ final class TraceContext {
   private TraceContext() {}
 
   /** Removes an invalid parent with its state from headers, and the invalid members of a state. */
-  static void removeInvalid(Map<String, String> headers) {
+  public static void removeInvalid(Map<String, String> headers) {
     var parent = headers.get(PARENT);
     if (parent == null || !PARENT_FORM.matcher(parent).matches()) {
       headers.remove(PARENT);

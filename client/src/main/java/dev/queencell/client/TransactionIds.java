@@ -8,12 +8,12 @@ import java.util.UUID;
  * (RFC 9562), because the broker rules out old duplicates by the time in the id. The last 48 bits
  * count up from a random number. Not thread-safe.
  */
-final class TransactionIds {
+public final class TransactionIds {
   private static final int COUNTER_START = 24;
 
   private final byte[] text;
 
-  TransactionIds() {
+  public TransactionIds() {
     var random = UUID.randomUUID();
     long high =
         (System.currentTimeMillis() << 16) | 0x7000 | (random.getMostSignificantBits() & 0xfff);
@@ -21,7 +21,7 @@ final class TransactionIds {
   }
 
   /** Counts in the text itself, which costs a fraction of printing a UUID. */
-  String next() {
+  public String next() {
     int at = text.length - 1;
     while (at >= COUNTER_START && text[at] == 'f') {
       text[at--] = '0';

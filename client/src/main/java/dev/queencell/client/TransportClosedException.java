@@ -3,7 +3,7 @@ package dev.queencell.client;
 import java.io.Serial;
 
 /** Thrown when the transport was closed before a request could be sent. */
-final class TransportClosedException extends IllegalStateException {
+public final class TransportClosedException extends IllegalStateException {
   @Serial private static final long serialVersionUID = 1;
 
   TransportClosedException() {

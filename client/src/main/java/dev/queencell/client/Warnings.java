@@ -9,10 +9,10 @@ import org.slf4j.LoggerFactory;
  * Logs each distinct warning, such as a field that the server ignores, once per transport, up to
  * 1,000 of them. Thread-safe.
  */
-final class Warnings {
+public final class Warnings {
   static final String IGNORED_HEADER = "x-queen-ignored";
 
-  static final Logger LOG = LoggerFactory.getLogger("dev.queencell.client.QueenClient");
+  public static final Logger LOG = LoggerFactory.getLogger("dev.queencell.client.QueenClient");
   private static final int WARNINGS_MAX = 1_000;
 
   private final Set<String> logged = ConcurrentHashMap.newKeySet();
@@ -26,12 +26,12 @@ final class Warnings {
     }
   }
 
-  void rateLimited() {
+  public void rateLimited() {
     once("the plan's rate limit is reached; sends and workers wait, and use larger batches");
   }
 
   /** The limit on long polls has the code of the rate limit, and differs only in its text. */
-  void refusedAtLimit(String refusal) {
+  public void refusedAtLimit(String refusal) {
     int at = refusal.indexOf("too many waiting pops");
     if (at < 0) {
       rateLimited();
@@ -40,7 +40,7 @@ final class Warnings {
     }
   }
 
-  void once(String text) {
+  public void once(String text) {
     if (isNew(text)) {
       LOG.warn("{}", text);
     }

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * JobScheduler} passes those to the handler threads, where a {@link Delivery} calls the handler.
  * Its verdicts wait in the {@link AckSender} for the next pop.
  */
-final class Worker {
+public final class Worker {
   /** How long interrupted handlers get to end, and their messages to go back. */
   private static final Duration CANCEL_TIME = Duration.ofSeconds(5);
 
@@ -26,7 +26,7 @@ final class Worker {
   private final AtomicInteger looping;
   private final CountDownLatch working;
 
-  Worker(WorkerSettings settings) {
+  public Worker(WorkerSettings settings) {
     parts = new WorkerParts(settings);
     pollers = Stream.generate(() -> new Poller(parts)).limit(parts.pollers).toList();
     looping = new AtomicInteger(settings.threads() + pollers.size());
@@ -74,29 +74,29 @@ final class Worker {
     }
   }
 
-  boolean isRunning() {
+  public boolean isRunning() {
     return working.getCount() > 0;
   }
 
-  Optional<RuntimeException> pollFailure() {
+  public Optional<RuntimeException> pollFailure() {
     var standstill = parts.handler.overdue.standstill(handlerThreads.size());
     return standstill.or(() -> Optional.ofNullable(parts.pollFailure));
   }
 
-  void await() throws InterruptedException {
+  public void await() throws InterruptedException {
     working.await();
   }
 
-  boolean await(Duration timeout) throws InterruptedException {
+  public boolean await(Duration timeout) throws InterruptedException {
     return working.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  void stop() {
+  public void stop() {
     parts.stop();
     pollers.forEach(Poller::hangUp);
   }
 
-  void close() {
+  public void close() {
     stop();
     boolean interrupted = false;
     while (isRunning() && !(Thread.currentThread() instanceof LoopThread)) {
@@ -112,7 +112,7 @@ final class Worker {
     }
   }
 
-  boolean close(Duration timeout) throws InterruptedException {
+  public boolean close(Duration timeout) throws InterruptedException {
     stop();
     if (await(timeout)) {
       return true;

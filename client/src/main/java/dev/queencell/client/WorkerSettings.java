@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param oneByOne whether the handler takes single messages instead of batches
  */
-record WorkerSettings(
+public record WorkerSettings(
     Requests requests,
     PopQuery pop,
     int threads,

@@ -8,7 +8,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
 /** Collects what the library logs, until it is closed. */
-final class LibraryLog implements AutoCloseable {
+public final class LibraryLog implements AutoCloseable {
   private final Logger logger = (Logger) LoggerFactory.getLogger("dev.queencell.client");
   private final List<String> lines = new CopyOnWriteArrayList<>();
   private final AppenderBase<ILoggingEvent> appender =
@@ -19,12 +19,12 @@ final class LibraryLog implements AutoCloseable {
         }
       };
 
-  LibraryLog() {
+  public LibraryLog() {
     appender.start();
     logger.addAppender(appender);
   }
 
-  long count(String text) {
+  public long count(String text) {
     return lines.stream().filter(line -> line.contains(text)).count();
   }
 
