@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.work.ConsumerRequests;
+
 /**
  * The result of {@link QueenClient#ackAndPop}: the outcome of the acks, and the next messages.
  *

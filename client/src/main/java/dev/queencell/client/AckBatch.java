@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.json.AckBody;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

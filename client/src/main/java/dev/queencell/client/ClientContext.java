@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.Requests;
+import dev.queencell.client.internal.json.JsonBytes;
 import java.lang.reflect.Type;
 import java.util.Map;
 import java.util.function.Function;

@@ -1,5 +1,8 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.Backoff;
+import dev.queencell.client.internal.send.Dispatcher;
+import dev.queencell.client.internal.send.PendingMessage;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Future;

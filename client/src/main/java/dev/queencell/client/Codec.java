@@ -1,5 +1,9 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.JsonBytes;
+import dev.queencell.client.internal.json.PayloadReader;
+import dev.queencell.client.internal.json.Payloads;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;

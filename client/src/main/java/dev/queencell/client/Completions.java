@@ -1,6 +1,12 @@
 package dev.queencell.client;
 
 import dev.queencell.client.QueenTransportException.Failure;
+import dev.queencell.client.internal.http.Backoff;
+import dev.queencell.client.internal.http.Refusals;
+import dev.queencell.client.internal.json.Codes;
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.JsonBytes;
+import dev.queencell.client.internal.work.Job;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 

@@ -1,5 +1,8 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.Refusals;
+import dev.queencell.client.internal.work.Worker;
+import dev.queencell.client.internal.work.WorkerSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

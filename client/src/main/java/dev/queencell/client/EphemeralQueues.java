@@ -1,6 +1,9 @@
 package dev.queencell.client;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
+import dev.queencell.client.internal.http.Requests;
+import dev.queencell.client.internal.json.AckBody;
+import dev.queencell.client.internal.json.Json;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

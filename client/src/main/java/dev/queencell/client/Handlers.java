@@ -1,5 +1,8 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.work.Causes;
+import dev.queencell.client.internal.work.Job;
+import dev.queencell.client.internal.work.WorkerSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.json.MessageRow;
 import java.io.Serial;
 import java.util.List;
 

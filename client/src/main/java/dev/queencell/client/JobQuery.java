@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.Requests;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.StringJoiner;

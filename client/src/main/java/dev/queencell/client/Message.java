@@ -1,5 +1,8 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.PopResponse;
+import dev.queencell.client.internal.work.Job;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;

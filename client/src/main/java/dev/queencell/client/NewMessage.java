@@ -1,5 +1,12 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.JsonBytes;
+import dev.queencell.client.internal.json.JsonText;
+import dev.queencell.client.internal.json.PushBody;
+import dev.queencell.client.internal.send.MessageLimits;
+import dev.queencell.client.internal.send.PendingMessage;
+import dev.queencell.client.internal.send.TransactionIds;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.time.Duration;

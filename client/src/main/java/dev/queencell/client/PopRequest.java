@@ -1,5 +1,8 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.Requests;
+import dev.queencell.client.internal.work.PopQuery;
+
 /**
  * A request to pop (receive) messages, in one of three forms: from a queue ({@link #fromQueue}),
  * from one partition ({@link #fromPartition}) or from whatever queues match a namespace and task

@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.json.MessageRow;
+import dev.queencell.client.internal.json.PopResponse;
 import java.util.AbstractList;
 import java.util.List;
 

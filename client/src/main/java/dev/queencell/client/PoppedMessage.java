@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.json.MessageRow;
+import dev.queencell.client.internal.work.Job;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Collections;

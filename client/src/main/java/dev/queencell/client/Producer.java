@@ -1,5 +1,8 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.json.JsonText;
+import dev.queencell.client.internal.send.Dispatcher;
+import dev.queencell.client.internal.send.PendingMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.json.PushResponse;
 import java.util.ArrayList;
 import java.util.List;
 

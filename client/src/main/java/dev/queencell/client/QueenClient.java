@@ -1,5 +1,9 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.Requests;
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.work.ConsumerRequests;
+import dev.queencell.client.internal.work.Drain;
 import java.lang.reflect.Type;
 import java.net.URI;
 import java.time.Duration;

@@ -1,5 +1,10 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.Failures;
+import dev.queencell.client.internal.http.HttpTransport;
+import dev.queencell.client.internal.http.JdkTls;
+import dev.queencell.client.internal.http.PoolLimits;
+import dev.queencell.client.internal.http.Requests;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;

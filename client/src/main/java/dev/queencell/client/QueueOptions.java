@@ -1,5 +1,8 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.Requests;
+import dev.queencell.client.internal.http.Warnings;
+import dev.queencell.client.internal.json.Json;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;

@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.json.PushBody;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

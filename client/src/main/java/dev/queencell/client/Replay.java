@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.queencell.client.internal.json.Json;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.JsonBytes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.Refusals;
 import java.io.Serial;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

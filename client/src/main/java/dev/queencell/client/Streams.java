@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.Requests;
+import dev.queencell.client.internal.json.Json;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;

@@ -2,6 +2,9 @@ package dev.queencell.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.JsonText;
+import dev.queencell.client.internal.json.PopResponse;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.security.GeneralSecurityException;

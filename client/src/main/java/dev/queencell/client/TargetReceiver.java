@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.work.Causes;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;

@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.Requests;
+import dev.queencell.client.internal.json.Codes;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

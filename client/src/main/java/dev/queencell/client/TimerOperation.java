@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.TraceContext;
+import dev.queencell.client.internal.json.Json;
 import java.util.Base64;
 import java.util.Map;
 import java.util.UUID;

@@ -1,6 +1,8 @@
 package dev.queencell.client;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
+import dev.queencell.client.internal.http.Requests;
+import dev.queencell.client.internal.json.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -1,5 +1,8 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.json.AckBody;
+import dev.queencell.client.internal.json.ItemList;
+import dev.queencell.client.internal.json.JsonBytes;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

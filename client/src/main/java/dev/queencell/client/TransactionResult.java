@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.json.Json;
+
 /**
  * The result of a transaction.
  *

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.JsonBytes;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.SharedService;

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.ScriptedServer.Reply;
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.JsonBytes;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

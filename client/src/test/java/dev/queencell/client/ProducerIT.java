@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.ScriptedServer.Reply;
 import dev.queencell.client.SendException.Reason;
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.JsonBytes;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.SharedService;

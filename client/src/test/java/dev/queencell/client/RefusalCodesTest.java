@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.ScriptedServer.Reply;
+import dev.queencell.client.internal.json.AckResponse;
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.PopResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.ScriptedServer.Reply;
 import dev.queencell.client.SendException.Reason;
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.JsonBytes;
 import dev.queencell.testsupport.Await;
 import java.time.Duration;
 import java.util.List;

@@ -3,6 +3,9 @@ package dev.queencell.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.client.ScriptedServer.Reply;
+import dev.queencell.client.internal.http.TraceContext;
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.JsonBytes;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;

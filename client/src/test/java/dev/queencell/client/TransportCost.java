@@ -1,5 +1,9 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.Hangup;
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.JsonBytes;
+import dev.queencell.client.internal.work.ConsumerRequests;
 import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.net.http.HttpClient;

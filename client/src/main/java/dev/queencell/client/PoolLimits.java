@@ -1,7 +1,0 @@
-package dev.queencell.client;
-
-/**
- * The size and timeouts of a {@link ConnectionPool}; {@code QueenTransport.Options} explains each.
- */
-public record PoolLimits(
-    int connectionsMax, long connectTimeoutMs, long responseTimeoutMs, int idleConnectionsMax) {}

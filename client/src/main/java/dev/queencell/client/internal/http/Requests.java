@@ -1,0 +1,146 @@
+package dev.queencell.client.internal.http;
+
+import dev.queencell.client.Caller;
+import dev.queencell.client.QueenException;
+import dev.queencell.client.QueenStatusException;
+import dev.queencell.client.QueenTransportException.Failure;
+import dev.queencell.client.internal.http.HttpTransport.Headers;
+import dev.queencell.client.internal.json.Json;
+import dev.queencell.client.internal.json.JsonBytes;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.function.Function;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Sends the requests of one caller, and parses their responses. Whatever goes wrong, including a
+ * malformed response, is a {@link QueenException}. Thread-safe.
+ *
+ * @param attemptsMax how often a request is sent while it gets a 429
+ */
+public record Requests(HttpTransport http, Headers headers, int attemptsMax, RatePace pace) {
+  /** A long poll's HTTP timeout is its wait plus this margin. */
+  private static final long WAIT_MARGIN_MS = 5_000;
+
+  /** What a parser gets after a 204. */
+  private static final byte[] NO_CONTENT = JsonBytes.ascii("{}");
+
+  public Requests(HttpTransport http, Caller caller) {
+    var headers =
+        new Headers()
+            .with("Host", caller.host())
+            .with("Authorization", caller.apiKey().isEmpty() ? "" : "Bearer " + caller.apiKey())
+            .with("x-queen-tenant", caller.tenant());
+    this(http, headers, 1, new RatePace(http.warnings));
+  }
+
+  public Requests retrying(int attempts) {
+    return new Requests(http, headers, attempts, pace);
+  }
+
+  /** The same caller, whose pushed messages get this trace context from the request's headers. */
+  public Requests traced(Map<String, String> trace) {
+    if (!trace.containsKey(TraceContext.PARENT)) {
+      return this;
+    }
+    var traced = headers.copy().with(TraceContext.PARENT, trace.get(TraceContext.PARENT));
+    traced.with(TraceContext.STATE, trace.getOrDefault(TraceContext.STATE, ""));
+    return new Requests(http, traced, attemptsMax, pace);
+  }
+
+  public Warnings warnings() {
+    return http.warnings;
+  }
+
+  public <T> T get(String path, Class<T> type) {
+    return call("GET", path, null, 0, type);
+  }
+
+  public <T> T post(String path, Object request, Class<T> type) {
+    return call("POST", path, request, 0, type);
+  }
+
+  public <T> T post(String path, Object request, Function<byte[], T> parser) {
+    return send("POST", path, request, 0, null, parser);
+  }
+
+  /** False when there was nothing to delete. */
+  public boolean delete(String path) {
+    return call("DELETE", path, null, 0, JsonNode.class).path("deleted").asBoolean(false);
+  }
+
+  public <T> T call(String method, String path, Object request, long waitMs, Class<T> type) {
+    return send(method, path, request, waitMs, null, body -> Json.read(body, type));
+  }
+
+  /**
+   * Sends a request, which the server may hold for {@code waitMs}.
+   *
+   * @param request {@link JsonBytes}, a value for {@link Json#bytes}, or null for no body
+   * @param hangup may end the request early; null for none
+   */
+  public <T> T send(
+      String method,
+      String path,
+      Object request,
+      long waitMs,
+      Hangup hangup,
+      Function<byte[], T> parser) {
+    var body =
+        request == null || request instanceof JsonBytes
+            ? (JsonBytes) request
+            : new JsonBytes(Json.bytes(request));
+    long timeoutMs = Math.max(http.responseTimeoutMs(), waitMs == 0 ? 0 : waitMs + WAIT_MARGIN_MS);
+    for (int attempt = 1; ; attempt++) {
+      try {
+        var response = http.send(method, path, headers, body, timeoutMs, hangup, () -> {});
+        return parse(method, path, response, parser);
+      } catch (QueenStatusException e) {
+        if (e.status() != 429 || attempt >= attemptsMax) {
+          throw e;
+        }
+        pause(Backoff.ofRateLimitMs(attempt, e.retryAfterSeconds()));
+      }
+    }
+  }
+
+  /** Posts without a retry; {@code whenSent} runs once the body has been written. */
+  public <T> T postOnce(
+      String path,
+      JsonBytes body,
+      long timeoutMsMax,
+      Runnable whenSent,
+      Function<byte[], T> parser) {
+    long timeoutMs = Math.min(http.responseTimeoutMs(), timeoutMsMax);
+    var response = http.send("POST", path, headers, body, timeoutMs, null, whenSent);
+    return parse("POST", path, response, parser);
+  }
+
+  private <T> T parse(
+      String method, String path, ResponseHead.Response response, Function<byte[], T> parser) {
+    pace.note(response.rate());
+    try {
+      return parser.apply(response.status() == 204 ? NO_CONTENT : response.body());
+    } catch (JacksonException e) {
+      var cause = new IllegalStateException(e.getOriginalMessage());
+      throw http.failures.unanswered().of(method + " " + path, Failure.BAD_ANSWER, cause, true);
+    }
+  }
+
+  /** Waits for the sake of the rate limit. */
+  public void pause(long waitMs) {
+    try {
+      Thread.sleep(waitMs);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw http.failures.unanswered().of("wait after 429", Failure.INTERRUPTED, e, true);
+    }
+  }
+
+  /** Percent-encodes for a path segment and for a query value alike. */
+  public static String encode(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+}

@@ -1,0 +1,28 @@
+package dev.queencell.client.internal.work;
+
+import dev.queencell.client.internal.http.Requests;
+import java.time.Duration;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a worker pops, and whom it calls; {@code Consumption.Settings} explains the shared
+ * components.
+ *
+ * @param oneByOne whether the handler takes single messages instead of batches
+ */
+public record WorkerSettings(
+    Requests requests,
+    PopQuery pop,
+    int threads,
+    int leaseSeconds,
+    Duration timeLimit,
+    int maxOverdue,
+    Delivery.Handler handler,
+    boolean oneByOne,
+    Delivery.JobFailure jobFailure,
+    Consumer<RuntimeException> onFailure) {
+  /** Has the name of the class that programs know. */
+  static final Logger LOG = LoggerFactory.getLogger("dev.queencell.client.Consumption");
+}
