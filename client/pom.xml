@@ -150,6 +150,7 @@
                 </goals>
                 <configuration>
                   <doclint>all,-missing</doclint>
+                  <excludePackageNames>dev.queencell.client.internal.*</excludePackageNames>
                 </configuration>
               </execution>
             </executions>
