@@ -180,9 +180,9 @@ class ConsoleTargetsIT extends ConsoleFixture {
     assertThat(result().locator(".error-text")).isVisible();
 
     cluster.push("stream", "eu", 1);
-    cluster.pop("stream", "workers");
+    cluster.get("/api/v1/pop/queue/stream");
     open(ADMIN, "queue?queue=stream&tab=target");
-    sees("First change its delivery mode");
+    sees("First change the mode under Settings");
     assertThat(button("Set a target")).hasCount(0);
   }
 
