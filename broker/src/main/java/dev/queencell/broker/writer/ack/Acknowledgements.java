@@ -12,8 +12,9 @@ import java.util.UUID;
 
 /**
  * Finds the consumer group's position for a batch of acknowledgements, and has {@link Acks} decide
- * the batch by the queue's kind of lease. An id that is not in memory is searched in stored
- * messages on another thread; the batch is then decided again, against the state at that time.
+ * the batch according to that group's delivery mode. An id that is not in memory is searched in
+ * stored messages on another thread; the batch is then decided again, against the state at that
+ * time.
  */
 public record Acknowledgements(
     QueueDirectory directory, Source source, ColdReader reader, QueueMinutes history) {

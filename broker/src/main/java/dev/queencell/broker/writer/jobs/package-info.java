@@ -1,8 +1,8 @@
 /**
- * The way of delivery of {@code shared} and {@code ordered} queues, in which each message has its
- * own lease and is completed by itself. Begin with {@code JobDelivery}. Only this package knows in
- * which form a message is kept. A {@code jobs} queue has partitions of both kinds, so each cursor
- * asks about its own ({@code keepsOrder}).
+ * Delivery to consumer groups in the modes {@code shared} and {@code ordered}, in which each
+ * message has its own lease and is completed by itself. Begin with {@code JobDelivery}. Only this
+ * package knows in which form a message is kept. A group in the mode {@code jobs} has partitions of
+ * both kinds, so each cursor asks about its own ({@code keepsOrder}).
  *
  * <p>A {@code MessageCursor} has two offsets. Up to {@code committed}, the group needs no segment,
  * so retention need not wait for it. Up to {@code passed}, every message is completed or open;
@@ -20,8 +20,9 @@
  *
  * <h2>An open message's states</h2>
  *
- * <p>An {@code OpenMessage} has a database row of its own, from the commit that opens it to the one
- * that closes it. The usual changes are:
+ * <p>An {@code OpenMessage} is stored from the commit that opens it to the one that closes it. Its
+ * first lease is usually recorded only in the {@code LeaseLog}. It gets its own row at the next
+ * checkpoint or change, unless it is closed first. The usual changes of state are:
  *
  * <pre>
  * NEW      to LEASED   a pop takes it

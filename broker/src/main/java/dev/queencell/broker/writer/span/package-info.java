@@ -1,7 +1,7 @@
 /**
- * The default way of delivery: one consumer at a time leases the consecutive messages after its
- * group's cursor. An acknowledgement completes all messages up to its own. Begin with {@code
- * SpanDelivery}.
+ * Delivery to consumer groups in the mode {@code span}: one consumer at a time leases the
+ * consecutive messages after its group's cursor. An acknowledgement completes all messages up to
+ * its own. Begin with {@code SpanDelivery}.
  *
  * <p>A {@code SpanCursor} has the last completed offset ({@code committed}) and at most one {@code
  * Lease}, both in its row. {@code SpanOffer} chooses a pop's messages, {@code SpanAcks} decides
