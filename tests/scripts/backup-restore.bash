@@ -36,7 +36,7 @@ rehearse() { follow "$(commands_of restore.md Rehearse)"; }
 archive_command() {
   local command
   # shellcheck disable=SC2016 # for the reader's shell
-  command=$(commands_of backup.md 'Lose at most a minute' | sed -n "$1"' { s/#.*//; s|/mnt/share|"$SHARE"|; s/NEW/"$NEW_HOME"/; p }')
+  command=$(commands_of backup.md 'Point-in-time recovery' | sed -n "$1"' { s/#.*//; s|/mnt/share|"$SHARE"|; s/NEW/"$NEW_HOME"/; p }')
   shift
   follow "$command ${*@Q}"
 }
