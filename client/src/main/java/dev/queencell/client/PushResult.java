@@ -38,7 +38,7 @@ public final class PushResult {
 
   /** All rows with their ids. */
   public List<Item> items() {
-    var ids = response.columns("message_id", "transaction_id");
+    var ids = response.ids();
     var items = new ArrayList<Item>(size());
     for (int i = 0; i < size(); i++) {
       items.add(new Item(ids.string(i, 0), ids.string(i, 1), status(i)));

@@ -26,6 +26,8 @@ class TimedSendTest {
   private static final Duration LONG = Duration.ofMinutes(10);
 
   private final CountDownLatch mayRespond = new CountDownLatch(1);
+  private final CountDownLatch unanswered = new CountDownLatch(1);
+  private final CountDownLatch ended = new CountDownLatch(1);
   private final CopyOnWriteArrayList<String> stored = new CopyOnWriteArrayList<>();
   private final ScriptedServer server = new ScriptedServer(this::store);
   private final QueenTransport transport =
@@ -39,6 +41,10 @@ class TimedSendTest {
     if (texts.contains("huge")) {
       return Reply.json(413, "{}");
     }
+    if (texts.contains("unanswered")) {
+      unanswered.countDown();
+      ended.await();
+    }
     stored.addAllAbsent(texts);
     return Reply.json(201, texts.stream().map(_ -> "{\"status\":\"queued\"}").toList().toString());
   }
@@ -46,6 +52,7 @@ class TimedSendTest {
   @AfterEach
   void close() {
     mayRespond.countDown();
+    ended.countDown();
     transport.close();
     server.close();
   }
@@ -76,6 +83,15 @@ class TimedSendTest {
         server.seen().stream().anyMatch(push -> push.body().matches(".*\"b\".*\"huge\".*\"c\".*")));
     queen.send(NewMessage.of("q", "d"), LONG);
     assertEquals(List.of("a", "b", "c", "d"), stored);
+  }
+
+  @Test
+  void aCancelledSendWhoseRequestGetsNoResponseFailsNoOther() throws Exception {
+    var sends = List.of(begin("a"), begin("unanswered"), begin("huge"), begin("b"));
+    mayRespond.countDown();
+    unanswered.await();
+    sends.get(1).thread.interrupt();
+    assertEquals(PushStatus.QUEUED, sends.get(3).result.get().status());
   }
 
   @Test

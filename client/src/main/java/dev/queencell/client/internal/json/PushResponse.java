@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** The response to a push. Statuses are parsed at once, and the rest on demand. Immutable. */
-public record PushResponse(byte[] body, List<PushStatus> statuses) {
+/** The response to a push. It has a failure for each item, or none if no item has failed. */
+public record PushResponse(byte[] body, List<PushStatus> statuses, List<Failure> failures) {
   private static final byte[][] STATUS = Rows.columns("status");
   private static final byte[] QUEUED = JsonBytes.ascii("\"queued\"");
 
@@ -23,7 +23,16 @@ public record PushResponse(byte[] body, List<PushStatus> statuses) {
     var statuses = new PushStatus[expected];
     Arrays.setAll(
         statuses, i -> rows.is(i, 0, QUEUED) ? PushStatus.QUEUED : status(rows.string(i, 0)));
-    return new PushResponse(body, Arrays.asList(statuses));
+    var all = Arrays.asList(statuses);
+    return new PushResponse(
+        body, all, all.contains(PushStatus.FAILED) ? failures(body) : List.of());
+  }
+
+  private static List<Failure> failures(byte[] body) {
+    var rows = new Rows(body, Rows.Shape.ARRAY, Rows.columns("code", "error"));
+    return IntStream.range(0, rows.size())
+        .mapToObj(i -> new Failure(rows.string(i, 0), rows.string(i, 1)))
+        .toList();
   }
 
   private static PushStatus status(String word) {
@@ -35,14 +44,8 @@ public record PushResponse(byte[] body, List<PushStatus> statuses) {
     };
   }
 
-  public List<Failure> failures() {
-    var rows = columns("code", "error");
-    return IntStream.range(0, rows.size())
-        .mapToObj(i -> new Failure(rows.string(i, 0), rows.string(i, 1)))
-        .toList();
-  }
-
-  public Rows columns(String... names) {
-    return new Rows(body, Rows.Shape.ARRAY, Rows.columns(names));
+  /** Each item's message id, and its transaction id. */
+  public Rows ids() {
+    return new Rows(body, Rows.Shape.ARRAY, Rows.columns("message_id", "transaction_id"));
   }
 }

@@ -9,6 +9,7 @@ import dev.queencell.client.internal.http.Refusals;
 import dev.queencell.client.internal.http.Requests;
 import dev.queencell.client.internal.http.TransportClosedException;
 import dev.queencell.client.internal.json.Codes;
+import dev.queencell.client.internal.json.JsonBytes;
 import dev.queencell.client.internal.json.PushBody;
 import dev.queencell.client.internal.json.PushResponse;
 import java.util.ArrayList;
@@ -44,11 +45,11 @@ final class BatchSender {
    */
   private static final long UPLOAD_BYTES_PER_SECOND_MIN = 32 * 1024;
 
-  /**
-   * The messages of one push attempt, and the server's result. The result is null if no message was
-   * left to push.
-   */
-  private record Pushed(List<PendingMessage> messages, PushResponse result) {}
+  /** The messages of one push attempt, and the server's response. */
+  private record Pushed(List<PendingMessage> messages, PushResponse response) {
+    static final Pushed NOTHING =
+        new Pushed(List.of(), PushResponse.parse(JsonBytes.ascii("[]"), 0));
+  }
 
   private final Requests requests;
 
@@ -141,7 +142,7 @@ final class BatchSender {
     }
     try {
       var pushed = batch.getFirst().isAwaited ? hedged(batch) : request(batch, false);
-      boolean isWhole = settle(pushed.messages, pushed.result, backingOff);
+      boolean isWhole = settle(pushed.messages, pushed.response, backingOff);
       batch.forEach(PendingMessage::leaveRequest);
       return isWhole;
     } catch (QueenException e) {
@@ -183,7 +184,7 @@ final class BatchSender {
         () -> {
           var wanted = batch.stream().filter(PendingMessage::enterRequest).toList();
           wanted.forEach(message -> message.outcomeUnknown = true);
-          return () -> wanted.isEmpty() ? new Pushed(wanted, null) : request(wanted, true);
+          return () -> wanted.isEmpty() ? Pushed.NOTHING : request(wanted, true);
         },
         () -> Math.clamp(leftMs(batch) / 2, REQUEST_MS_MIN, SILENCE_MS_MAX) + uploadMs);
   }
@@ -214,7 +215,7 @@ final class BatchSender {
 
   private boolean settle(List<PendingMessage> batch, PushResponse result, Set<Lane> backingOff) {
     var statuses = result.statuses();
-    List<PushResponse.Failure> errors = null;
+    var errors = result.failures();
     // A message that a later one of its partition has overtaken must not be sent again.
     Lane passed = null;
     var again = new boolean[batch.size()];
@@ -222,12 +223,12 @@ final class BatchSender {
       if (statuses.get(i).accepted()) {
         passed = batch.get(i).lane;
       } else if (statuses.get(i) == PushStatus.FAILED) {
-        errors = errors == null ? result.failures() : errors;
+
         again[i] = batch.get(i).lane != passed && TEMPORARY.contains(errors.get(i).code());
         batch.get(i).outcomeUnknown |= errors.get(i).code().equals(Codes.IN_DOUBT);
       }
     }
-    if (errors != null
+    if (!errors.isEmpty()
         && batch.size() > 1
         && errors.stream().allMatch(error -> error.code().equals(Codes.DATABASE_REFUSED))) {
       return false;
