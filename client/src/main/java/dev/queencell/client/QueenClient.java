@@ -43,12 +43,15 @@ public final class QueenClient implements Sender, JobStates {
   }
 
   QueenClient(Requests requests) {
-    this(requests, Instrumentation.NONE, Codec::json);
+    this(requests, 1, Instrumentation.NONE, Codec::json);
   }
 
   private QueenClient(
-      Requests requests, Instrumentation instrumentation, Function<Type, Codec<Object>> codecs) {
-    this.requests = requests;
+      Requests parent,
+      int attemptsMax,
+      Instrumentation instrumentation,
+      Function<Type, Codec<Object>> codecs) {
+    requests = parent.copy(attemptsMax);
     context = new ClientContext(requests, instrumentation, codecs);
     sender = new ClientSender(context);
     consumer = new ConsumerRequests(requests);
@@ -89,7 +92,7 @@ public final class QueenClient implements Sender, JobStates {
   /** The same client with retries of 429. */
   public QueenClient retrying(RetryOn429 policy) {
     return new QueenClient(
-        requests.retrying(policy.attemptsMax()), context.instrumentation(), context.codecs());
+        requests, policy.attemptsMax(), context.instrumentation(), context.codecs());
   }
 
   /**
@@ -98,7 +101,7 @@ public final class QueenClient implements Sender, JobStates {
    * read the jobs of {@link #work} and {@link #drain}.
    */
   public QueenClient withCodecs(Function<Type, Codec<Object>> byType) {
-    return new QueenClient(requests, context.instrumentation(), byType);
+    return new QueenClient(requests, requests.attemptsMax(), context.instrumentation(), byType);
   }
 
   @SuppressWarnings("unchecked") // the codec of a type returns values of that type
@@ -107,7 +110,7 @@ public final class QueenClient implements Sender, JobStates {
   }
 
   QueenClient instrumented(Instrumentation watcher) {
-    return new QueenClient(requests, watcher, context.codecs());
+    return new QueenClient(requests, requests.attemptsMax(), watcher, context.codecs());
   }
 
   /**
@@ -385,7 +388,7 @@ public final class QueenClient implements Sender, JobStates {
 
   /** The server's own document at a path, such as {@code /health}, as JSON text. */
   public byte[] get(String path) {
-    return requests.send("GET", path, null, 0, null, byte[]::clone);
+    return requests.send("GET", path, null, 0, null, body -> body);
   }
 
   /**

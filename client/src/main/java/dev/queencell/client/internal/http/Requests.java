@@ -24,8 +24,8 @@ public record Requests(HttpTransport http, Headers headers, int attemptsMax, Rat
   /** A long poll's HTTP timeout is its wait plus this margin. */
   private static final long WAIT_MARGIN_MS = 5_000;
 
-  /** What a parser gets after a 204. */
-  private static final byte[] NO_CONTENT = JsonBytes.ascii("{}");
+  /** What a parser gets after a 204, which it can tell from an empty 200 by identity. */
+  public static final byte[] NO_CONTENT = {};
 
   public Requests(HttpTransport http, Caller caller) {
     var headers =
@@ -36,8 +36,9 @@ public record Requests(HttpTransport http, Headers headers, int attemptsMax, Rat
     this(http, headers, 1, new RatePace(http.warnings));
   }
 
-  public Requests retrying(int attempts) {
-    return new Requests(http, headers, attempts, pace);
+  /** The same caller for another client, which paces itself by its own responses. */
+  public Requests copy(int attempts) {
+    return new Requests(http, headers, attempts, new RatePace(http.warnings));
   }
 
   /** The same caller, whose pushed messages get this trace context from the request's headers. */

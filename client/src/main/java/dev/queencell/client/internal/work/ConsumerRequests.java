@@ -22,7 +22,9 @@ public record ConsumerRequests(Requests requests) {
 
   /** The hangup may be null. */
   public PopResponse pop(PopQuery pop, Hangup hangup) {
-    return requests.send("GET", pop.target(), null, pop.waitMs(), hangup, pop::parse);
+    Function<byte[], PopResponse> parser =
+        json -> json == Requests.NO_CONTENT ? PopResponse.EMPTY : pop.parse(json);
+    return requests.send("GET", pop.target(), null, pop.waitMs(), hangup, parser);
   }
 
   public AckResult ack(AckBody acks) {
