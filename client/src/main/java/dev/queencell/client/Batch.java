@@ -9,7 +9,6 @@ import java.util.function.Function;
 
 /** A batch of messages, whose values are encoded by the client that sends it. Not thread-safe. */
 abstract sealed class Batch permits PushBatch, TransactionBatch {
-
   final ItemList items;
   private final List<Gap> gaps = new ArrayList<>(0);
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** The sends of a {@link QueenClient}, which explains each. Single sends share the dispatcher. */
+/** Implements the sends of a {@link QueenClient}. Single sends share the dispatcher. */
 record ClientSender(ClientContext context, Dispatcher dispatcher, Duration patience)
     implements Sender {
   /** One push at a time, so that the sends that come meanwhile share the next. */

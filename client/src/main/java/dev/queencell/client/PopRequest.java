@@ -9,7 +9,6 @@ import dev.queencell.client.internal.work.PopQuery;
  * ({@link #discover}). Build it once and send it often: the request line is made once. Immutable.
  */
 public final class PopRequest {
-
   final PopQuery query;
 
   private PopRequest(PopQuery query) {

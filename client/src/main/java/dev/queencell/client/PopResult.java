@@ -10,7 +10,6 @@ import java.util.List;
  * value is decoded only when it is accessed. Immutable.
  */
 public final class PopResult {
-
   /** Nothing popped. */
   public static final PopResult EMPTY = new PopResult(PopResponse.EMPTY);
 

@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A view on one message of a {@link PopResult}; holds no bytes of its own. Immutable. */
 public final class PoppedMessage {
-
   /** Commits {@link Message#complete}. */
   interface Completer {
     void complete(PoppedMessage job, List<NewMessage> followUps, Riders state);

@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
  * after {@link #clear()}; not thread-safe.
  */
 public final class PushBatch extends Batch {
-
   private final PushBody body = (PushBody) items;
 
   public PushBatch() {

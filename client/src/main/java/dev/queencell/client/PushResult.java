@@ -9,7 +9,6 @@ import java.util.List;
  * ids only on demand, since most producers never read them. Immutable.
  */
 public final class PushResult {
-
   private final PushResponse response;
 
   /**

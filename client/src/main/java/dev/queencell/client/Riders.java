@@ -12,7 +12,6 @@ import java.util.Optional;
  * all. Not thread-safe.
  */
 public final class Riders {
-
   /**
    * The result of a transaction with attached key-value and timer operations. After a rollback
    * these have no results. A required operation that was not applied has rolled back the acks too:

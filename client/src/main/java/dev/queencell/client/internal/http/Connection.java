@@ -126,7 +126,7 @@ final class Connection {
   /**
    * Writes the start of a request and then its rest, and reads the whole response.
    *
-   * @param whenSent runs between the two
+   * @param whenSent runs after the writing and before the reading
    */
   ResponseHead.Response exchange(
       JsonBytes start, JsonBytes rest, int restLength, long timeoutMs, Runnable whenSent)

@@ -1,7 +1,5 @@
 package dev.queencell.client.internal.http;
 
-/**
- * The size and timeouts of a {@link ConnectionPool}; {@code QueenTransport.Options} explains each.
- */
+/** A pool's size and timeouts, as documented in {@code QueenTransport.Options}. */
 public record PoolLimits(
     int connectionsMax, long connectTimeoutMs, long responseTimeoutMs, int idleConnectionsMax) {}

@@ -15,8 +15,8 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Sends the requests of one caller, and parses their responses. Whatever goes wrong, including a
- * malformed response, is a {@link QueenException}. Thread-safe.
+ * Sends the requests of one caller, and parses their responses. A refusal, a network error and a
+ * malformed response are each a {@link QueenException}. Thread-safe.
  *
  * @param attemptsMax how often a request is sent while it gets a 429
  */

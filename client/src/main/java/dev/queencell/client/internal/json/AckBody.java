@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The body of a request that acks messages; {@code AckBatch} explains each kind of ack. */
+/** The body of a request that acks messages. Its methods are documented in {@code AckBatch}. */
 public final class AckBody extends ItemList {
   private static final byte[] TRANSACTION = JsonBytes.ascii("{\"transactionId\":");
   private static final byte[] PARTITION_ID = JsonBytes.ascii(",\"partitionId\":");

@@ -5,9 +5,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** One message of a {@link PopResponse}; {@code PoppedMessage} explains its fields. Immutable. */
+/** One message of a {@link PopResponse}. Its fields are documented in {@code PoppedMessage}. */
 public class MessageRow {
-
   private static final List<String> NAMES = new ArrayList<>();
   static final int TRANSACTION_ID = column("transactionId");
   static final int PARTITION_ID = column("partitionId");

@@ -223,7 +223,6 @@ final class BatchSender {
       if (statuses.get(i).accepted()) {
         passed = batch.get(i).lane;
       } else if (statuses.get(i) == PushStatus.FAILED) {
-
         again[i] = batch.get(i).lane != passed && TEMPORARY.contains(errors.get(i).code());
         batch.get(i).outcomeUnknown |= errors.get(i).code().equals(Codes.IN_DOUBT);
       }
@@ -256,13 +255,11 @@ final class BatchSender {
   private PushBody body(List<PendingMessage> batch) {
     var body = new PushBody();
     body.json.reserve(Math.toIntExact(PendingMessage.sizeBytes(batch)));
-
     var ids = new TransactionIds();
     for (var message : batch) {
       if (message.transactionId == null) {
         message.transactionId = ids.next();
       }
-
       var payload = message.payload;
       body.begin(message.key.queue(), message.key.partition()).raw(message.optionalFields);
       body.endMessage(message.transactionId, payload, 0, payload.length);

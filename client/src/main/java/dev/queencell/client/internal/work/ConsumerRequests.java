@@ -13,7 +13,7 @@ import dev.queencell.client.internal.json.PopResponse;
 import java.util.Map;
 import java.util.function.Function;
 
-/** The requests that pop and ack messages, and renew leases; {@code QueenClient} explains each. */
+/** The requests that pop, ack and renew leases, as documented in {@code QueenClient}. */
 public record ConsumerRequests(Requests requests) {
   /** The outcome of a pop that has carried acks; see {@code AckAndPopResult}. */
   public record AckedPop(AckResult acked, boolean repeated, PopResponse popped, String popRefused) {

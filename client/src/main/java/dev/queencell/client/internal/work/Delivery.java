@@ -173,7 +173,6 @@ final class Delivery {
       return e;
     } catch (Throwable e) {
       var thrown = Causes.unwrapped(e);
-
       if (!(leased && thrown instanceof PostponeException)) {
         var cause = Causes.unmarked(thrown);
         onFailure.accept(jobFailure.of(some, cause, isFinal(some, thrown)));

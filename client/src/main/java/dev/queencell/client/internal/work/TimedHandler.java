@@ -17,7 +17,6 @@ import java.util.function.LongConsumer;
  * handler that ignores its interrupt. Thread-safe.
  */
 final class TimedHandler implements Delivery.Handler {
-
   /** A handler that takes longer to heed its interrupt is overdue. */
   private static final Duration INTERRUPT_TIME = Duration.ofSeconds(1);
 

@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Starts and stops the threads of a {@code Consumption}, which explains the methods.
+ * Starts and stops the threads of a {@code Consumption}, where the methods are documented.
  *
  * <p>A {@link Poller} pops, and {@link Lanes} splits each response into lanes. The {@link
  * JobScheduler} passes those to the handler threads, where a {@link Delivery} calls the handler.

@@ -45,7 +45,6 @@ final class WorkerParts {
     var request = settings.pop().ofWorker(leaseSeconds);
     boolean splitsPops = settings.oneByOne() && !request.isAutoAck();
     pollers = splitsPops ? 1 : threads;
-
     var prefetch = new Prefetch(threads, request.withDefaultBatch(Integer.MAX_VALUE).batchSize());
     int batch = settings.oneByOne() ? JobScheduler.BATCH : JobScheduler.BATCH_OF_BATCH_HANDLER;
     var pop = splitsPops ? request : request.withDefaultBatch(batch);
@@ -53,7 +52,6 @@ final class WorkerParts {
     var overdue = new OverdueCalls(settings.maxOverdue(), stop);
     handler =
         new TimedHandler(settings.handler(), settings.timeLimit(), overdue, prefetch::jobEnded);
-
     acks = new AckRetries(requests::ack, leaseSeconds, this::isStopped, this::report);
     ackSender =
         new AckSender(
@@ -63,7 +61,6 @@ final class WorkerParts {
             task -> new LoopThread(task, "queen-acks"),
             () -> pace.shortfallMs() == 0 ? 0 : withinLease(ACK_PAUSE_MS));
     heldAcks = new HeldAcks(ackSender);
-
     // A renewal holds its thread for a request, so the buffer's timer needs one more.
     timers =
         new ScheduledThreadPoolExecutor(threads + 1, task -> new LoopThread(task, "queen-timer"));

@@ -7,8 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a worker pops, and whom it calls; {@code Consumption.Settings} explains the shared
- * components.
+ * What a worker pops, and whom it calls. Most of it comes from {@code Consumption.Settings}.
  *
  * @param oneByOne whether the handler takes single messages instead of batches
  */
