@@ -190,7 +190,7 @@ groups:
         annotations:
           summary: "A replication slot of the {{ $labels.database }} database has no consumer, or retains too much WAL"
 
-      # WAL that a cell has given up counts as waiting, until the next base backup.
+      # WAL that a cell has deleted unarchived counts as waiting, until the next base backup.
       - alert: QueenCellArchivingFails
         expr: max by (cell, database) (queencell_db_wal_archive_age_seconds) > 60
         for: 5m

@@ -32,7 +32,7 @@ export function LastBackup(cell) {
 const WHY_NEW_BACKUP = {
   needs_first_backup: "The archive has no base backup yet.",
   secrets_changed: "A secret or a key has changed since the last backup.",
-  wal_given_up: "The cell has discarded WAL that it could not archive.",
+  wal_given_up: "The cell has deleted WAL that it could not archive.",
 };
 
 export function Recovery() {
