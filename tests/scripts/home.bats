@@ -138,7 +138,7 @@ setup() { open_folder; }
     : >"$FOLDER/project/$name/mine"
     run "$ROOT/vm-cell.sh" up --no-build --home "$FOLDER/project"
     exits 1
-    has "has a '$name' already"
+    has "already contains '$name'"
     [[ $(find "$FOLDER/project" -type f) == "$FOLDER/project/$name/mine" ]]
     rm -r "$FOLDER/project"
   done
