@@ -27,6 +27,7 @@ class NeighbourRuleTest {
               "HealthIT", "asks for the health of the whole broker, which no tenant has a part in"),
           entry(
               "HealthProbesIT", "counts the sessions of health checks, which belong to no tenant"),
+          entry("BrokerSchemaFileIT", "reads the catalog, which belongs to no tenant"),
           entry("HotStatementsIT", "explains statements on rows of partitions; nobody has them"),
           entry("ListParametersIT", "binds parameters, and reads no table"),
           entry("OldSnapshotIT", "counts the blocks that the journal's statements read"),
