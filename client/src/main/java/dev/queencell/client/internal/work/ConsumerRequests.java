@@ -21,6 +21,7 @@ public record ConsumerRequests(Requests requests) {
   }
 
   /** The hangup may be null. */
+  @SuppressWarnings("ReferenceEquality") // an empty body of another status is malformed
   public PopResponse pop(PopQuery pop, Hangup hangup) {
     Function<byte[], PopResponse> parser =
         json -> json == Requests.NO_CONTENT ? PopResponse.EMPTY : pop.parse(json);
