@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import dev.queencell.client.internal.AutoLock;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -43,7 +44,10 @@ class ClientArchitectureTest {
         .mayOnlyAccessLayers("json", "http")
         .whereLayer("work")
         .mayOnlyAccessLayers("json", "http")
-        .ensureAllClassesAreContainedInArchitectureIgnoring(API)
+        .ensureAllClassesAreContainedInArchitectureIgnoring(
+            resideInAPackage(API)
+                .or(belongToAnyOf(AutoLock.class))
+                .or(simpleNameEndingWith("package-info")))
         .check(CLASSES);
   }
 

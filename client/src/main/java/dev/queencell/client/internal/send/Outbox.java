@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import dev.queencell.client.ProducerOptions;
 import dev.queencell.client.SendException.Reason;
+import dev.queencell.client.internal.AutoLock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -12,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Buffers a producer's pending messages, in one queue (a lane) for each partition. Only one push at
@@ -22,7 +22,7 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 final class Outbox {
   private final ProducerOptions options;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final AutoLock lock = new AutoLock();
   private final Condition work = lock.newCondition();
   private final Condition progress = lock.newCondition();
   private final Map<Lane.Key, Lane> lanes = new HashMap<>();
@@ -66,8 +66,7 @@ final class Outbox {
           "the message needs %d bytes; bufferBytes is %d"
               .formatted(message.sizeBytes, options.bufferBytes()));
     }
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       awaitCapacity(message);
       var lane = lanes.computeIfAbsent(message.key, Lane::new);
       message.lane = lane;
@@ -92,8 +91,6 @@ final class Outbox {
       if (returning.arrived()) {
         work.signal();
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -134,8 +131,7 @@ final class Outbox {
    * Waits until a push is due and returns its messages, lane by lane; empty once all are completed.
    */
   List<PendingMessage> take() throws InterruptedException {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       while (!pending.isEmpty()) {
         if (ready.isEmpty() || pushes == options.pushesMax() || window.isFull()) {
           work.await();
@@ -153,8 +149,6 @@ final class Outbox {
       }
       dispatching = false;
       return List.of();
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -185,8 +179,7 @@ final class Outbox {
    * next.
    */
   void pushEnded(List<PendingMessage> batch, long tookNanos) {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       pushes--;
       window.ended(PendingMessage.sizeBytes(batch), tookNanos);
       if (batch.getFirst().isAwaited) {
@@ -198,15 +191,12 @@ final class Outbox {
       }
       work.signal();
       progress.signalAll();
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Takes back all that a push took of some lanes; unsettled messages are first in line again. */
   void giveBack(List<PendingMessage> messages) {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       completing.remove(Thread.currentThread());
       for (var message : messages.reversed()) {
         if (message.settled()) {
@@ -222,8 +212,6 @@ final class Outbox {
       }
       work.signal();
       progress.signalAll();
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -242,18 +230,14 @@ final class Outbox {
 
   /** Lets a halted partition begin a new lane; the old lane's messages still fail. */
   void resume(Lane.Key key) {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       lanes.computeIfPresent(key, (same, lane) -> lane.halt == null ? lane : null);
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Waits until all earlier messages are completed; false in a callback, which can't wait. */
   boolean flush() throws InterruptedException {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       if (completing.contains(Thread.currentThread())) {
         return false;
       }
@@ -265,20 +249,15 @@ final class Outbox {
         }
       }
       return true;
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Refuses further messages. */
   void close() {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       closed = true;
       work.signal();
       progress.signalAll();
-    } finally {
-      lock.unlock();
     }
   }
 }

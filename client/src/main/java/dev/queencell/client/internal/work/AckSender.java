@@ -1,6 +1,7 @@
 package dev.queencell.client.internal.work;
 
 import dev.queencell.client.AckResult;
+import dev.queencell.client.internal.AutoLock;
 import dev.queencell.client.internal.json.AckBody;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -9,7 +10,6 @@ import java.util.List;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
 /**
@@ -70,15 +70,12 @@ final class AckSender {
 
     private void end() {
       settle();
-      lock.lock();
-      try {
+      try (var _ = lock.acquire()) {
         isBlocked &= !hasSuccessors;
         if (!waiting.isEmpty()) {
           due.signal();
         }
         left.signalAll();
-      } finally {
-        lock.unlock();
       }
     }
   }
@@ -90,7 +87,7 @@ final class AckSender {
   private final AckRetries retries;
   private final ThreadFactory threads;
   private final LongSupplier pauseMs;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final AutoLock lock = new AutoLock();
   private final Condition due = lock.newCondition();
   private final Condition left = lock.newCondition();
   private final ArrayDeque<Acks> waiting = new ArrayDeque<>();
@@ -122,21 +119,17 @@ final class AckSender {
 
   /** Like {@link #add}, but first waits while the queue of acks is full. */
   void put(Acks acks) {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       while (waiting.size() >= WAITING_MAX) {
         left.awaitUninterruptibly();
       }
       add(acks);
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Queues acks; their lease is notified once their request has ended, successfully or not. */
   void add(Acks acks) {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       if (!running) {
         threads.newThread(this::run).start();
         running = true;
@@ -148,28 +141,22 @@ final class AckSender {
       } else if (waiting.size() >= WAITING_MAX) {
         due.signal();
       }
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Sends the waiting acks without waiting for a pop. */
   void flush() {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       if (!waiting.isEmpty()) {
         isUrgent = true;
         due.signal();
       }
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Gives a pop the waiting acks that fit. Call {@link #arrived} when its request has ended. */
   Ride board(PopQuery pop) {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       var load = take(pop.carriesAcks() ? PopQuery.BODY_BYTES_MAX : 0);
       flush();
       boolean mayWait =
@@ -180,47 +167,36 @@ final class AckSender {
         load.settle(); // The cell applies the acks before the pop waits, so they need no renewal.
       }
       return new Ride(sent, load);
-    } finally {
-      lock.unlock();
     }
   }
 
   void arrived(Ride ride) {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       carriers += ride.pop.waitMs() > 0 ? 1 : 0;
-    } finally {
-      lock.unlock();
     }
     ride.acks.end();
   }
 
   /** Sends the waiting acks, and waits at most {@code nanos} until that has ended. */
   void awaitIdle(long nanos) {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       flush();
       for (long rest = nanos; rest > 0 && (sending || !waiting.isEmpty()); ) {
         rest = left.awaitNanos(rest);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Waits until every ack has been sent; call it after the last {@link #add}. */
   void finish() {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       finishing = true;
       due.signal();
       while (running) {
         left.awaitUninterruptibly();
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -233,8 +209,7 @@ final class AckSender {
 
   /** Waits until acks must leave alone; null when the sender is finished. */
   private Load awaitLoad() {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       sending = false;
       left.signalAll();
       while (!(finishing && waiting.isEmpty())) {
@@ -252,8 +227,6 @@ final class AckSender {
       running = false;
       left.signalAll();
       return null;
-    } finally {
-      lock.unlock();
     }
   }
 

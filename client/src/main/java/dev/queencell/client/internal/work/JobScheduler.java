@@ -1,11 +1,11 @@
 package dev.queencell.client.internal.work;
 
 import dev.queencell.client.DeliveryMode;
+import dev.queencell.client.internal.AutoLock;
 import dev.queencell.client.internal.json.PopResponse;
 import dev.queencell.client.internal.work.JobBuffer.Lane;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 
 /**
@@ -30,7 +30,7 @@ final class JobScheduler {
   private final boolean splitsPops;
   private final Prefetch prefetch;
   private final LongConsumer timer;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final AutoLock lock = new AutoLock();
   private final Condition laneReady = lock.newCondition();
   private final Condition popReady = lock.newCondition();
   private final Condition laneEnded = lock.newCondition();
@@ -74,8 +74,7 @@ final class JobScheduler {
 
   /** Waits for a lane; null once the scheduler is closed, and no lane can follow. */
   Lane next() {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       idleThreads++;
       signalPop();
       while (buffer.lanes() == 0 && !(closed && popsInFlight == 0)) {
@@ -92,8 +91,6 @@ final class JobScheduler {
       signalLane();
       signalPop();
       return lane;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -102,13 +99,10 @@ final class JobScheduler {
     try {
       lane.work().run();
     } finally {
-      lock.lock();
-      try {
+      try (var _ = lock.acquire()) {
         runningLanes--;
         followingJobs -= lane.jobs() - 1;
         laneEnded.signal();
-      } finally {
-        lock.unlock();
       }
     }
   }
@@ -126,8 +120,7 @@ final class JobScheduler {
 
   /** Waits until a pop may leave; null once closed. Call {@link #popped} after it, in any case. */
   PopQuery nextPop() {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       while (!mayPop() && !closed) {
         popReady.awaitUninterruptibly();
       }
@@ -138,8 +131,6 @@ final class JobScheduler {
       popsInFlight++;
       signalPop();
       return pop;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -190,11 +181,8 @@ final class JobScheduler {
 
   /** Among how many threads the partitions of a {@code span} pop may be dealt out. */
   int threadsForSpans() {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       return splitsPops ? Math.max(1, freeThreads()) : 1;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -202,8 +190,7 @@ final class JobScheduler {
   void popped(PopQuery pop, PopResponse result, List<Lane> lanes) {
     var seen = lanes.isEmpty() ? null : splitsPops ? result.mode() : DeliveryMode.SPAN;
     boolean isAllowed = splitsPops && !isolating && !lanes.isEmpty() && result.allowsPrefetch();
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       popsInFlight--;
       // A queue with both kinds could fill the batch of an ordered pop with jobs for other workers.
       boolean hasBothKinds = mode == DeliveryMode.SHARED && seen == DeliveryMode.ORDERED;
@@ -218,8 +205,6 @@ final class JobScheduler {
         isTimerSet = true;
         timer.accept(Prefetch.WAIT_NANOS_MAX);
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -227,8 +212,7 @@ final class JobScheduler {
 
   /** The same as {@link #takeWaiting} if a lane has waited too long, and else none. */
   List<Lane> takeLate() {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       var deadline = buffer.deadlineNanos();
       long leftNanos = deadline.orElse(0) - System.nanoTime();
       boolean hasWaiting = deadline.isPresent() && freeThreads() < 0 && !closed;
@@ -237,21 +221,16 @@ final class JobScheduler {
         timer.accept(leftNanos);
       }
       return hasWaiting && !isTimerSet ? takeWaiting() : List.of();
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Removes the waiting lanes that can be given back, and restarts prefetching from none. */
   List<Lane> takeWaiting() {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       prefetch.reset();
       var lanes = buffer.takeReturnable();
       signalPop();
       return lanes;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -259,16 +238,13 @@ final class JobScheduler {
 
   /** Stops the pops until {@link #endIsolation}, and waits at most {@code nanos} for all lanes. */
   void isolate(long nanos) {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       isolating = true;
       for (long left = nanos; left > 0 && runningLanes + buffer.lanes() > 0 && !closed; ) {
         left = laneEnded.awaitNanos(left);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -278,26 +254,20 @@ final class JobScheduler {
 
   /** Suspects come in a row, so one pop of one message follows. */
   void endIsolation() {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       isolating = false;
       mode = null;
       signalPop();
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Lets no further pop leave. */
   void close() {
-    lock.lock();
-    try {
+    try (var _ = lock.acquire()) {
       closed = true;
       laneReady.signalAll();
       popReady.signalAll();
       laneEnded.signal();
-    } finally {
-      lock.unlock();
     }
   }
 }

@@ -1,0 +1,23 @@
+package dev.queencell.client.internal;
+
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/** A reentrant lock for {@code try}-with-resources, where a monitor's one condition is too few. */
+public final class AutoLock implements AutoCloseable {
+  private final ReentrantLock lock = new ReentrantLock();
+
+  public AutoLock acquire() {
+    lock.lock();
+    return this;
+  }
+
+  public Condition newCondition() {
+    return lock.newCondition();
+  }
+
+  @Override
+  public void close() {
+    lock.unlock();
+  }
+}
