@@ -388,7 +388,8 @@ public final class QueenClient implements Sender, JobStates {
 
   /** The server's own document at a path, such as {@code /health}, as JSON text. */
   public byte[] get(String path) {
-    return requests.send("GET", path, null, 0, null, body -> body);
+    var target = Requests.escape(path.startsWith("/") ? path : "/" + path);
+    return requests.send("GET", target, null, 0, null, body -> body);
   }
 
   /**

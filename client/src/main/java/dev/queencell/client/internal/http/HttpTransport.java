@@ -14,7 +14,6 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.Locale;
 import java.util.function.Supplier;
 import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
@@ -44,37 +43,17 @@ public final class HttpTransport implements AutoCloseable {
   private static final byte[] LINE_END = JsonBytes.ascii("\r\n");
 
   final Failures failures;
+
+  /** Host and port, for the {@code Host} header. */
+  final String authority;
+
   private final URI baseUrl;
-  private final Headers ownHost;
 
   /** The path of the base URL, without a closing slash. */
   private final String prefix;
 
   private final ConnectionPool pool;
   final Warnings warnings = new Warnings();
-
-  /** Request headers that are encoded once and reused for many requests. */
-  static final class Headers {
-    private final JsonBytes lines = new JsonBytes(0);
-    private boolean hasHost;
-
-    Headers copy() {
-      var copy = new Headers();
-      copy.lines.raw(lines);
-      copy.hasHost = hasHost;
-      return copy;
-    }
-
-    /** Adds one; an empty value adds nothing. */
-    Headers with(String name, String value) {
-      if (!value.isEmpty()) {
-        var line = name + ": " + value.replace('\r', ' ').replace('\n', ' ');
-        lines.raw(line.getBytes(StandardCharsets.ISO_8859_1)).raw(LINE_END);
-        hasHost |= name.equals("Host");
-      }
-      return this;
-    }
-  }
 
   /** Only an {@code https} URL gets its {@code tls}, which takes time to set up. */
   public HttpTransport(URI baseUrl, PoolLimits limits, Supplier<Tls> tls, Failures failures) {
@@ -86,8 +65,8 @@ public final class HttpTransport implements AutoCloseable {
     int port = baseUrl.getPort() >= 0 ? baseUrl.getPort() : isHttps(baseUrl) ? 443 : 80;
     this.baseUrl = baseUrl;
     this.failures = failures;
-    ownHost = new Headers().with("Host", baseUrl.getHost() + ":" + port);
-    prefix = baseUrl.getRawPath().replaceFirst("/+$", "");
+    authority = baseUrl.getHost() + ":" + port;
+    prefix = Requests.escape(baseUrl.getRawPath()).replaceFirst("/+$", "");
     pool = new ConnectionPool(baseUrl.getHost(), port, tls, limits, parent);
   }
 
@@ -107,6 +86,7 @@ public final class HttpTransport implements AutoCloseable {
   /**
    * Sends a request and reads the whole response.
    *
+   * @param path begins with a slash, and is percent-encoded
    * @param body null sends none
    * @param hangup may end the request early; null for none
    * @param whenSent runs once the body has been written, and is not read again
@@ -116,22 +96,15 @@ public final class HttpTransport implements AutoCloseable {
   Response send(
       String method,
       String path,
-      Headers headers,
+      JsonBytes headers,
       JsonBytes body,
       long timeoutMs,
       Hangup hangup,
       Runnable whenSent) {
     int bodyLength = body == null ? 0 : body.length();
     int joined = bodyLength <= JOINED_BODY_MAX_BYTES ? bodyLength : 0;
-    var request = new JsonBytes(HEAD_BYTES + path.length() + headers.lines.length() + joined);
-    writeLine(
-        request,
-        method,
-        prefix.isEmpty() ? path : prefix + (path.startsWith("/") ? "" : "/") + path);
-    if (!headers.hasHost) {
-      request.raw(ownHost.lines);
-    }
-    request.raw(headers.lines);
+    var request = new JsonBytes(HEAD_BYTES + path.length() + headers.length() + joined);
+    request.asciiText(method).raw(' ').asciiText(prefix).asciiText(path).raw(VERSION).raw(headers);
     if (body != null || !method.equals("GET")) {
       request.raw(LENGTH).asciiText(Integer.toString(bodyLength)).raw(LINE_END);
     }
@@ -177,19 +150,6 @@ public final class HttpTransport implements AutoCloseable {
       hangup.sent(() -> pool.halfClose(connection));
       whenSent.run();
     };
-  }
-
-  private static void writeLine(JsonBytes request, String method, String path) {
-    request.asciiText(method).asciiText(path.startsWith("/") ? " " : " /");
-    var bytes = path.getBytes(StandardCharsets.UTF_8);
-    int from = 0;
-    for (int i = 0; i < bytes.length; i++) {
-      if (bytes[i] <= ' ') {
-        request.raw(bytes, from, i - from).raw('%').asciiText(HexFormat.of().toHexDigits(bytes[i]));
-        from = i + 1;
-      }
-    }
-    request.raw(bytes, from, bytes.length - from).raw(VERSION);
   }
 
   private static Failure failureOf(IOException e) {

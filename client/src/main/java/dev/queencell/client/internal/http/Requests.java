@@ -4,13 +4,13 @@ import dev.queencell.client.Caller;
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenStatusException;
 import dev.queencell.client.QueenTransportException.Failure;
-import dev.queencell.client.internal.http.HttpTransport.Headers;
 import dev.queencell.client.internal.json.Json;
 import dev.queencell.client.internal.json.JsonBytes;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
@@ -18,9 +18,10 @@ import tools.jackson.databind.JsonNode;
  * Sends the requests of one caller, and parses their responses. A refusal, a network error and a
  * malformed response are each a {@link QueenException}. Thread-safe.
  *
+ * @param headers the caller's header lines, encoded once for all its requests
  * @param attemptsMax how often a request is sent while it gets a 429
  */
-public record Requests(HttpTransport http, Headers headers, int attemptsMax, RatePace pace) {
+public record Requests(HttpTransport http, JsonBytes headers, int attemptsMax, RatePace pace) {
   /** A long poll's HTTP timeout is its wait plus this margin. */
   private static final long WAIT_MARGIN_MS = 5_000;
 
@@ -28,11 +29,11 @@ public record Requests(HttpTransport http, Headers headers, int attemptsMax, Rat
   public static final byte[] NO_CONTENT = {};
 
   public Requests(HttpTransport http, Caller caller) {
-    var headers =
-        new Headers()
-            .with("Host", caller.host())
-            .with("Authorization", caller.apiKey().isEmpty() ? "" : "Bearer " + caller.apiKey())
-            .with("x-queen-tenant", caller.tenant());
+    var headers = new JsonBytes(0);
+    addHeader(headers, "Host", caller.host().isEmpty() ? http.authority : caller.host());
+    addHeader(
+        headers, "Authorization", caller.apiKey().isEmpty() ? "" : "Bearer " + caller.apiKey());
+    addHeader(headers, "x-queen-tenant", caller.tenant());
     this(http, headers, 1, new RatePace(http.warnings));
   }
 
@@ -46,9 +47,17 @@ public record Requests(HttpTransport http, Headers headers, int attemptsMax, Rat
     if (!trace.containsKey(TraceContext.PARENT)) {
       return this;
     }
-    var traced = headers.copy().with(TraceContext.PARENT, trace.get(TraceContext.PARENT));
-    traced.with(TraceContext.STATE, trace.getOrDefault(TraceContext.STATE, ""));
+    var traced = new JsonBytes(0).raw(headers);
+    addHeader(traced, TraceContext.PARENT, trace.get(TraceContext.PARENT));
+    addHeader(traced, TraceContext.STATE, trace.getOrDefault(TraceContext.STATE, ""));
     return new Requests(http, traced, attemptsMax, pace);
+  }
+
+  private static void addHeader(JsonBytes lines, String name, String value) {
+    if (!value.isEmpty()) {
+      var line = name + ": " + value.replace('\r', ' ').replace('\n', ' ') + "\r\n";
+      lines.raw(line.getBytes(StandardCharsets.ISO_8859_1));
+    }
   }
 
   public Warnings warnings() {
@@ -143,5 +152,10 @@ public record Requests(HttpTransport http, Headers headers, int attemptsMax, Rat
   /** Percent-encodes for a path segment and for a query value alike. */
   public static String encode(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
+  /** Percent-encodes only what a request line can't hold. */
+  public static String escape(String path) {
+    return Pattern.compile("[^!-~]+").matcher(path).replaceAll(run -> encode(run.group()));
   }
 }
