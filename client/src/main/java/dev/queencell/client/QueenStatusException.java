@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import dev.queencell.client.internal.http.Failures.Refusal;
 import java.io.Serial;
 import java.util.List;
 
@@ -10,62 +11,44 @@ public final class QueenStatusException extends QueenException {
 
   @Serial private static final long serialVersionUID = 1;
 
-  private final int status;
-  private final String code;
-  private final String reason;
-  private final int retryAfterSeconds;
-  private final String[] differingOptions;
+  private final Refusal refusal;
 
-  QueenStatusException(
-      String request,
-      int status,
-      String code,
-      String reason,
-      String error,
-      int retryAfterSeconds,
-      List<String> differingOptions) {
-    super(
-        "%s answered %d%s: %s"
-            .formatted(request, status, code.isEmpty() ? "" : " (" + code + ")", error),
-        null);
-    this.status = status;
-    this.code = code;
-    this.reason = reason;
-    this.retryAfterSeconds = retryAfterSeconds;
-    this.differingOptions = differingOptions.toArray(String[]::new);
+  QueenStatusException(String message, Refusal refusal) {
+    super(message, null);
+    this.refusal = refusal;
   }
 
   public int status() {
-    return status;
+    return refusal.status();
   }
 
   /** The body's {@code code}; empty when it has none. */
   public String code() {
-    return code;
+    return refusal.code();
   }
 
   /** Distinguishes refusals that share a code, as {@link #MISSING_SCOPE} does; empty for most. */
   public String reason() {
-    return reason;
+    return refusal.reason();
   }
 
   /** Value of {@code Retry-After} in seconds; -1 when the response has none. */
   public int retryAfterSeconds() {
-    return retryAfterSeconds;
+    return refusal.retryAfterSeconds();
   }
 
   /** The options of a queue that the key may not change; empty for any other refusal. */
   public List<String> differingOptions() {
-    return List.of(differingOptions);
+    return List.copyOf(refusal.options());
   }
 
   @Override
   public String kind() {
-    return code.isEmpty() ? Integer.toString(status) : status + "." + code;
+    return status() + (code().isEmpty() ? "" : "." + code());
   }
 
   @Override
   public boolean outcomeUnknown() {
-    return status >= 500;
+    return status() >= 500;
   }
 }

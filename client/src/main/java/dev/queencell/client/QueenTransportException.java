@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import java.io.Serial;
+import java.util.Locale;
 
 /**
  * Thrown when a request gets no complete, valid response, as after a network error or a timeout.
@@ -11,25 +12,24 @@ public final class QueenTransportException extends QueenException {
   /** The ways in which a request can fail to get a valid response. */
   public enum Failure {
     /** Nothing listens there: the request was never sent. */
-    REFUSED("refused", false),
+    REFUSED(false),
     /** The connection ended before the response did. */
-    RESET("reset", true),
+    RESET(true),
     /** The connection could not be made in time: the request was never sent. */
-    CONNECT_TIMEOUT("connect_timeout", false),
+    CONNECT_TIMEOUT(false),
     /** The response did not arrive in time. */
-    TIMEOUT("timeout", true),
+    TIMEOUT(true),
     /** All pooled connections stayed in use for the whole wait: the request was never sent. */
-    POOL_EXHAUSTED("pool_exhausted", false),
+    POOL_EXHAUSTED(false),
     /** The calling thread was interrupted. */
-    INTERRUPTED("interrupted", true),
+    INTERRUPTED(true),
     /** The response does not have the documented format. */
-    BAD_ANSWER("bad_answer", true);
+    BAD_ANSWER(true);
 
-    private final String kind;
+    private final String kind = name().toLowerCase(Locale.ROOT);
     private final boolean outcomeUnknown;
 
-    Failure(String kind, boolean outcomeUnknown) {
-      this.kind = kind;
+    Failure(boolean outcomeUnknown) {
       this.outcomeUnknown = outcomeUnknown;
     }
   }

@@ -3,6 +3,7 @@ package dev.queencell.client.internal.http;
 import dev.queencell.client.QueenStatusException;
 import dev.queencell.client.QueenTransportException;
 import dev.queencell.client.QueenTransportException.Failure;
+import dev.queencell.client.internal.http.Failures.Refusal;
 import dev.queencell.client.internal.http.ResponseHead.Response;
 import dev.queencell.client.internal.json.Codes;
 import dev.queencell.client.internal.json.Json;
@@ -188,19 +189,17 @@ public final class HttpTransport implements AutoCloseable {
     if (response.status() == 400 && !isJson) {
       code = Codes.INVALID_REQUEST;
     }
-    if (error.length() > ERROR_TEXT_MAX) {
-      error = error.substring(0, ERROR_TEXT_MAX) + "…";
-    }
-    return failures
-        .refused()
-        .of(
-            request,
-            response.status(),
-            code,
-            reason,
-            error,
-            response.retryAfterSeconds(),
-            differingOptions);
+    var text =
+        "%s answered %d%s: %s"
+            .formatted(
+                request,
+                response.status(),
+                code.isEmpty() ? "" : " (" + code + ")",
+                error.length() > ERROR_TEXT_MAX ? error.substring(0, ERROR_TEXT_MAX) + "…" : error);
+    var refusal =
+        new Refusal(
+            response.status(), code, reason, response.retryAfterSeconds(), differingOptions);
+    return failures.refused().apply(text, refusal);
   }
 
   /** Requests so far that waited for a connection. */
