@@ -1,6 +1,5 @@
 package dev.queencell.client;
 
-import com.fasterxml.jackson.annotation.JsonCreator;
 import dev.queencell.client.internal.http.Requests;
 import dev.queencell.client.internal.json.AckBody;
 import dev.queencell.client.internal.json.Json;
@@ -51,12 +50,7 @@ public final class EphemeralQueues {
    * first delivery.
    */
   public record Message(
-      String id, String partition, int attempts, byte[] payload, Map<String, String> headers) {
-    @JsonCreator
-    public Message {
-      headers = headers == null ? Map.of() : headers;
-    }
-  }
+      String id, String partition, int attempts, byte[] payload, Map<String, String> headers) {}
 
   /**
    * The result of acking one ephemeral message. The outcome is {@code acked}, {@code redelivered},

@@ -1,7 +1,9 @@
 package dev.queencell.client;
 
 import dev.queencell.client.internal.http.Requests;
+import dev.queencell.client.internal.json.Json;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Objects;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
@@ -10,36 +12,27 @@ import org.jspecify.annotations.Nullable;
 public final class JobQuery {
   final String queue;
   final String transactionId;
-  final @Nullable String partition;
-  private final @Nullable String group;
-  private final @Nullable Instant sentAt;
+  final Map<String, Object> parameters;
 
-  private JobQuery(
-      String queue,
-      String transactionId,
-      @Nullable String partition,
-      @Nullable String group,
-      @Nullable Instant sentAt) {
+  private JobQuery(String queue, String transactionId, Map<String, Object> parameters) {
     this.queue = Objects.requireNonNull(queue, "queue");
     this.transactionId = Objects.requireNonNull(transactionId, "transactionId");
-    this.partition = partition;
-    this.group = group;
-    this.sentAt = sentAt;
+    this.parameters = parameters;
   }
 
   /** The job with the id of a {@link Receipt}, in the partition {@code Default}. */
   public static JobQuery of(String queue, String transactionId) {
-    return new JobQuery(queue, transactionId, null, null, null);
+    return new JobQuery(queue, transactionId, Map.of());
   }
 
   /** The partition that the job was sent to; null for {@code Default}. */
   public JobQuery partition(@Nullable String name) {
-    return new JobQuery(queue, transactionId, name, group, sentAt);
+    return with("partition", name);
   }
 
   /** The consumer group whose state is wanted; by default the one that is worst off. */
   public JobQuery group(@Nullable String name) {
-    return new JobQuery(queue, transactionId, partition, name, sentAt);
+    return with("consumerGroup", name);
   }
 
   /**
@@ -47,21 +40,17 @@ public final class JobQuery {
    * your own, the cell otherwise searches only the newest messages.
    */
   public JobQuery sentAt(@Nullable Instant time) {
-    return new JobQuery(queue, transactionId, partition, group, time);
+    return with("sentAt", time);
   }
 
   String path() {
     var query = new StringJoiner("&", "?", "").setEmptyValue("");
-    add(query, "partition", partition);
-    add(query, "consumerGroup", group);
-    add(query, "sentAt", sentAt);
+    parameters.forEach((name, value) -> query.add(name + "=" + Requests.encode(value.toString())));
     return "/api/v1/jobs/%s/%s%s"
         .formatted(Requests.encode(queue), Requests.encode(transactionId), query);
   }
 
-  private static void add(StringJoiner query, String name, @Nullable Object value) {
-    if (value != null) {
-      query.add(name + "=" + Requests.encode(value.toString()));
-    }
+  private JobQuery with(String name, @Nullable Object value) {
+    return new JobQuery(queue, transactionId, Json.with(parameters, name, value));
   }
 }

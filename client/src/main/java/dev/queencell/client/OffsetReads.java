@@ -1,6 +1,5 @@
 package dev.queencell.client;
 
-import com.fasterxml.jackson.annotation.JsonCreator;
 import dev.queencell.client.internal.http.Requests;
 import dev.queencell.client.internal.json.Json;
 import java.time.Instant;
@@ -38,12 +37,7 @@ public final class OffsetReads {
 
   /** A message that was read by offset, with its payload as JSON text. */
   public record Message(
-      long offset, String transactionId, byte[] payload, Instant ts, Map<String, String> headers) {
-    @JsonCreator
-    public Message {
-      headers = headers == null ? Map.of() : headers;
-    }
-  }
+      long offset, String transactionId, byte[] payload, Instant ts, Map<String, String> headers) {}
 
   /**
    * The messages that were read from one partition, with its offset bounds.

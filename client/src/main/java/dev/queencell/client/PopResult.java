@@ -2,8 +2,9 @@ package dev.queencell.client;
 
 import dev.queencell.client.internal.json.MessageRow;
 import dev.queencell.client.internal.json.PopResponse;
-import java.util.AbstractList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
 
 /**
  * The messages of one pop, as slices of the response's bytes. One pass locates each value, and a
@@ -29,29 +30,16 @@ public final class PopResult {
 
   /** One message, a view on this result. */
   public PoppedMessage message(int index) {
-    if (index < 0 || index >= size()) {
-      throw new IndexOutOfBoundsException("message " + index + " of " + size());
-    }
-    return new PoppedMessage(new MessageRow(response, index), null);
+    return new PoppedMessage(new MessageRow(response, Objects.checkIndex(index, size())), null);
   }
 
   /** All messages, views on this result. */
   public List<PoppedMessage> messages() {
-    return new AbstractList<>() {
-      @Override
-      public PoppedMessage get(int index) {
-        return message(index);
-      }
-
-      @Override
-      public int size() {
-        return response.size();
-      }
-    };
+    return IntStream.range(0, size()).mapToObj(this::message).toList();
   }
 
   /** The lease that covers every message; empty when nothing was popped or the pop acked itself. */
   public String leaseId() {
-    return response.leaseId();
+    return isEmpty() ? "" : message(0).leaseId();
   }
 }

@@ -33,7 +33,8 @@ public final class RecordingSender implements Sender, JobStates {
   /** {@code WAITING} for a message that was sent here, and {@code UNKNOWN} for any other. */
   @Override
   public synchronized JobState job(JobQuery query) {
-    var id = new Id(query.queue, PushBody.partitionOrDefault(query.partition), query.transactionId);
+    var partition = PushBody.partitionOrDefault((String) query.parameters.get("partition"));
+    var id = new Id(query.queue, partition, query.transactionId);
     return JobState.of(sent.containsKey(id) ? JobState.State.WAITING : JobState.State.UNKNOWN);
   }
 

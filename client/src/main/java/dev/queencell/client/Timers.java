@@ -1,14 +1,13 @@
 package dev.queencell.client;
 
-import com.fasterxml.jackson.annotation.JsonCreator;
 import dev.queencell.client.internal.http.Requests;
 import dev.queencell.client.internal.json.Json;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The client for timers: messages that the broker pushes later, once or on a {@link Schedule}. A
@@ -47,12 +46,7 @@ public final class Timers {
       @Nullable String payload,
       boolean encrypted,
       int attempts,
-      Map<String, String> headers) {
-    @JsonCreator
-    public Pending {
-      headers = headers == null ? Map.of() : headers;
-    }
-  }
+      Map<String, String> headers) {}
 
   /** A page of pending timers, ordered by key. */
   public record Page(List<Pending> rows, boolean truncated, @Nullable String nextAfter) {}
@@ -60,14 +54,6 @@ public final class Timers {
   record Response(List<Result> results) {}
 
   private record Schedules(List<Schedule> results) {}
-
-  private record Warned(List<Warning> results) {}
-
-  private record Warning(String warning) {}
-
-  private record Count(long count) {}
-
-  private record LastError(String lastError) {}
 
   private final Requests requests;
   private final ClientContext context;
@@ -120,7 +106,7 @@ public final class Timers {
    * happened, and for an unknown key.
    */
   public Optional<String> lastError(String queue, String key) {
-    return Optional.ofNullable(requests.get(path(queue, key), LastError.class).lastError());
+    return requests.get(path(queue, key), JsonNode.class).path("lastError").stringValueOpt();
   }
 
   /**
@@ -141,19 +127,17 @@ public final class Timers {
 
   /** Counts the pending timers whose keys have a prefix. */
   public long count(String queue, String prefix) {
-    return requests
-        .get(path(queue) + "?mode=count&prefix=" + Requests.encode(prefix), Count.class)
-        .count();
+    var path = path(queue) + "?mode=count&prefix=" + Requests.encode(prefix);
+    return requests.get(path, JsonNode.class).path("count").asLong(0);
   }
 
   private <T> T post(List<TimerOperation> operations, Class<T> type) {
     Function<byte[], T> parse =
         body -> {
           if (operations.stream().anyMatch(TimerOperation::hasCron)) {
-            Json.read(body, Warned.class).results().stream()
-                .map(Warning::warning)
-                .filter(Objects::nonNull)
-                .forEach(requests.warnings()::once);
+            for (var result : Json.tree(body).path("results")) {
+              result.path("warning").stringValueOpt().ifPresent(requests.warnings()::once);
+            }
           }
           return Json.read(body, type);
         };

@@ -1,5 +1,7 @@
 package dev.queencell.client.internal.json;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -28,7 +30,9 @@ public final class Json {
 
   public static final JsonMapper MAPPER =
       JsonMapper.builder()
-          // A response leaves out a number or a flag that has its default.
+          // A response leaves out an empty map, and a number or a flag that has its default.
+          .withConfigOverride(
+              Map.class, map -> map.setNullHandling(JsonSetter.Value.forValueNulls(Nulls.AS_EMPTY)))
           .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
           .enable(MapperFeature.ACCEPT_CASE_INSENSITIVE_ENUMS)
           .addModule(

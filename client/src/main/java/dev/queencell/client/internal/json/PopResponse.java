@@ -38,11 +38,6 @@ public record PopResponse(Rows rows, String queue, String group) {
     return rows.size();
   }
 
-  /** Empty without a message, and for a pop that has acked itself. */
-  public String leaseId() {
-    return size() == 0 ? "" : rows.string(0, MessageRow.LEASE_ID);
-  }
-
   /** The outcome of the acks that the pop has carried. */
   public JsonNode acknowledged() {
     return rows.field(ACKNOWLEDGED);

@@ -50,7 +50,7 @@ public final class Rows {
     bounds = new int[2 * columns.length];
     try {
       if (shape == Shape.UNDER_MESSAGES) {
-        readMessages();
+        readObject(0, fields, fieldBounds, 0);
       } else if (shape == Shape.ARRAY_OR_ONE_ROW && bytes[text.afterSpace(0)] == '{') {
         readRow(0);
       } else {
@@ -66,23 +66,6 @@ public final class Rows {
     return Arrays.stream(names).map(JsonBytes::ascii).toArray(byte[][]::new);
   }
 
-  private void readMessages() {
-    int at = text.afterSpace(text.after('{', 0));
-    while (bytes[at] != '}') {
-      int name = text.after('"', text.afterComma(at));
-      int afterName = text.afterString(name);
-      int start = text.afterSpace(text.after(':', afterName));
-      boolean found = text.startsWith(MESSAGES, name) && bytes[start] == '[';
-      int end = found ? readArray(start) : text.afterValue(start);
-      int field = indexOf(fields, name, afterName - 1);
-      if (field >= 0) {
-        fieldBounds[2 * field] = start;
-        fieldBounds[2 * field + 1] = end;
-      }
-      at = text.afterSpace(end);
-    }
-  }
-
   private int readArray(int from) {
     int at = text.afterSpace(text.after('[', from));
     while (bytes[at] != ']') {
@@ -96,16 +79,22 @@ public final class Rows {
     if (base == bounds.length) {
       bounds = Arrays.copyOf(bounds, 2 * base);
     }
+    return readObject(from, columns, bounds, base);
+  }
+
+  /** Writes the bounds of the named values into {@code found}, from index {@code base} on. */
+  private int readObject(int from, byte[][] names, int[] found, int base) {
     int at = text.afterSpace(text.after('{', from));
     while (bytes[at] != '}') {
       int name = text.after('"', text.afterComma(at));
       int afterName = text.afterString(name);
       int start = text.afterSpace(text.after(':', afterName));
-      int end = text.afterValue(start);
-      int column = indexOf(columns, name, afterName - 1);
-      if (column >= 0) {
-        bounds[base + 2 * column] = start;
-        bounds[base + 2 * column + 1] = end;
+      boolean hasRows = names == fields && bytes[start] == '[' && text.startsWith(MESSAGES, name);
+      int end = hasRows ? readArray(start) : text.afterValue(start);
+      int index = indexOf(names, name, afterName - 1);
+      if (index >= 0) {
+        found[base + 2 * index] = start;
+        found[base + 2 * index + 1] = end;
       }
       at = text.afterSpace(end);
     }

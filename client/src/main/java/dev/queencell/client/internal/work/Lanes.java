@@ -38,7 +38,7 @@ final class Lanes {
   /** Starts to renew the pop's lease. For a suspect, this waits until the worker is idle. */
   List<Lane> of(PopResponse popped, long sentNanos) {
     var jobs = Job.allOf(popped, worker::isStopped);
-    var lease = renew(popped.leaseId(), jobs, sentNanos);
+    var lease = renew(jobs, sentNanos);
     boolean isLeased = jobs.getFirst().isLeased();
     var messages = isLeased ? withoutOverduePartitions(jobs, lease) : jobs;
     if (messages.isEmpty()) {
@@ -62,7 +62,8 @@ final class Lanes {
     return List.copyOf(lanes);
   }
 
-  private Renewal renew(String leaseId, List<Job> jobs, long sentNanos) {
+  private Renewal renew(List<Job> jobs, long sentNanos) {
+    var leaseId = jobs.getFirst().string(Job.LEASE_ID);
     int seconds = worker.settings.leaseSeconds();
     IntSupplier extend = () -> worker.requests.extendLease(leaseId, seconds);
     return new Renewal(
