@@ -68,13 +68,9 @@ public final class Consumption implements AutoCloseable {
         throw new IllegalArgumentException(
             "the time limit is " + timeLimit + "; it must be positive");
       }
-      if (maxOverdue != null && maxOverdue < 0) {
-        throw new IllegalArgumentException("maxOverdue is " + maxOverdue + "; it must be ≥ 0");
-      }
-      if (threads < 1 || leaseSeconds < 1) {
-        throw new IllegalArgumentException(
-            "threads and leaseSeconds must be ≥ 1, got %d, %d".formatted(threads, leaseSeconds));
-      }
+      Arguments.requireAtLeast("maxOverdue", maxOverdue == null ? 0 : maxOverdue, 0);
+      Arguments.requireAtLeast("threads", threads, 1);
+      Arguments.requireAtLeast("leaseSeconds", leaseSeconds, 1);
     }
 
     /** One thread, failures logged. */

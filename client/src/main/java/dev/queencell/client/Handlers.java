@@ -37,7 +37,7 @@ record Handlers(ClientContext context, Completions completions) {
     var messages = new ArrayList<PoppedMessage>(jobs.size());
     jobs.forEach(job -> messages.add(new PoppedMessage(job, completions)));
     try {
-      context.instrumentation().handle(messages, handler::handle);
+      context.instrumentation().handle(messages, handler);
     } catch (Exception e) {
       throw Causes.unwrapped(e) instanceof QueenClientException refusal && refusal.isIncurable()
           ? new PermanentFailureException(refusal)

@@ -23,16 +23,11 @@ interface Instrumentation {
     default void end(Throwable failure) {}
   }
 
-  /** The rest of a handler's call. */
-  interface Handler {
-    void handle(List<PoppedMessage> messages) throws Exception;
-  }
-
   default Send sending(String queue) {
     return Send.UNWATCHED;
   }
 
-  default void handle(List<PoppedMessage> messages, Handler handler) throws Exception {
+  default void handle(List<PoppedMessage> messages, Consumption.Handler handler) throws Exception {
     handler.handle(messages);
   }
 }

@@ -23,21 +23,15 @@ public record ProducerOptions(
       new ProducerOptions(5, 500, 512 << 10, 8, 32 << 20, 120_000);
 
   public ProducerOptions {
-    require("lingerMs", lingerMs, 0);
-    require("batchMessages", batchMessages, 1);
-    require("batchBytes", batchBytes, 1);
-    require("pushesMax", pushesMax, 1);
-    require("bufferBytes", bufferBytes, 1);
+    Arguments.requireAtLeast("lingerMs", lingerMs, 0);
+    Arguments.requireAtLeast("batchMessages", batchMessages, 1);
+    Arguments.requireAtLeast("batchBytes", batchBytes, 1);
+    Arguments.requireAtLeast("pushesMax", pushesMax, 1);
+    Arguments.requireAtLeast("bufferBytes", bufferBytes, 1);
     if (deliveryTimeoutMs <= lingerMs) {
       throw new IllegalArgumentException(
           "deliveryTimeoutMs is %d; it must be more than lingerMs (%d)"
               .formatted(deliveryTimeoutMs, lingerMs));
-    }
-  }
-
-  private static void require(String name, long value, long least) {
-    if (value < least) {
-      throw new IllegalArgumentException("%s is %d; it must be ≥ %d".formatted(name, value, least));
     }
   }
 

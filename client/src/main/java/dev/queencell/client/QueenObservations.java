@@ -44,7 +44,7 @@ public final class QueenObservations {
 
     /** A batch continues the trace of its first message, since a span has one parent. */
     @Override
-    public void handle(List<PoppedMessage> messages, Handler handler) throws Exception {
+    public void handle(List<PoppedMessage> messages, Consumption.Handler handler) throws Exception {
       var first = messages.getFirst();
       var context = new ReceiverContext<Map<String, String>>(Map::get, Kind.CONSUMER);
       context.setCarrier(first.headers());

@@ -41,17 +41,10 @@ public final class QueenTransport implements AutoCloseable {
     public static final Options DEFAULTS = new Options(256, 5_000, 30_000);
 
     public Options {
-      if (connectionsMax < 1
-          || connectTimeoutMs < 1
-          || responseTimeoutMs < 1
-          || idleConnectionsMax < 0) {
-        throw new IllegalArgumentException(
-            "connectionsMax, connectTimeoutMs and responseTimeoutMs must be ≥ 1,"
-                + " idleConnectionsMax ≥ 0,"
-                + " got %d, %d, %d, %d"
-                    .formatted(
-                        connectionsMax, connectTimeoutMs, responseTimeoutMs, idleConnectionsMax));
-      }
+      Arguments.requireAtLeast("connectionsMax", connectionsMax, 1);
+      Arguments.requireAtLeast("connectTimeoutMs", connectTimeoutMs, 1);
+      Arguments.requireAtLeast("responseTimeoutMs", responseTimeoutMs, 1);
+      Arguments.requireAtLeast("idleConnectionsMax", idleConnectionsMax, 0);
     }
 
     /** Keeps every connection. */

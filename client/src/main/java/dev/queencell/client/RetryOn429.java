@@ -10,9 +10,6 @@ public record RetryOn429(int attemptsMax) {
   public static final RetryOn429 NEVER = new RetryOn429(1);
 
   public RetryOn429 {
-    if (attemptsMax < 1) {
-      throw new IllegalArgumentException(
-          "attemptsMax is %d; it must be ≥ 1".formatted(attemptsMax));
-    }
+    Arguments.requireAtLeast("attemptsMax", attemptsMax, 1);
   }
 }
