@@ -168,11 +168,8 @@ public final class NewMessage {
    * @throws IllegalArgumentException which names the field at fault
    */
   public NewMessage checked() {
-    MessageLimits.checkName("the queue's name", queue);
-    MessageLimits.checkName("the partition's name", partitionOrDefault());
-    MessageLimits.checkId(hasId() ? transactionId : "");
-    MessageLimits.checkHeaders(headers);
-    MessageLimits.checkPayload(payload());
+    MessageLimits.check(
+        queue, partitionOrDefault(), hasId() ? transactionId : "", headers, payload());
     return this;
   }
 

@@ -130,15 +130,11 @@ public final class QueenTransport implements AutoCloseable {
   }
 
   private static URI checked(URI baseUrl) {
-    if (baseUrl.getHost() == null || !isHttp(baseUrl.getScheme())) {
+    if (baseUrl.getHost() == null || !String.valueOf(baseUrl.getScheme()).matches("https?")) {
       throw new IllegalArgumentException(
           "'%s' is not a base URL; it takes http://HOST:PORT".formatted(baseUrl));
     }
     return baseUrl;
-  }
-
-  private static boolean isHttp(String scheme) {
-    return "http".equals(scheme) || "https".equals(scheme);
   }
 
   /** A client that sends requests as one caller. Only its sends, producers and workers retry. */

@@ -24,7 +24,21 @@ public final class MessageLimits {
 
   private MessageLimits() {}
 
-  public static void checkName(String field, String name) {
+  /** Throws an {@link IllegalArgumentException} that names the field at fault. */
+  public static void check(
+      String queue, String partition, String id, Map<String, String> headers, byte[] payload) {
+    checkName("the queue's name", queue);
+    checkName("the partition's name", partition);
+    checkText("the transaction id", id, ID_BYTES_MAX);
+    var own = new HashMap<>(headers);
+    own.remove(TraceContext.PARENT);
+    own.remove(TraceContext.STATE);
+    requireAtMost("the number of headers", own.size(), HEADERS_MAX);
+    requireAtMost("the headers' length in bytes", Json.bytes(own).length, HEADERS_BYTES_MAX);
+    requireAtMost("the payload's length in bytes", payload.length, PAYLOAD_BYTES_MAX);
+  }
+
+  private static void checkName(String field, String name) {
     require(!name.isEmpty(), field + " is empty");
     require(
         !UNFIT_FOR_PATH.matcher(name).find(),
@@ -32,25 +46,9 @@ public final class MessageLimits {
     checkText(field, name, NAME_BYTES_MAX);
   }
 
-  public static void checkId(String id) {
-    checkText("the transaction id", id, ID_BYTES_MAX);
-  }
-
   private static void checkText(String field, String text, int bytesMax) {
     require(text.indexOf('\0') < 0, field + " holds U+0000");
     requireAtMost("the length in bytes of " + field, text.getBytes(UTF_8).length, bytesMax);
-  }
-
-  public static void checkHeaders(Map<String, String> headers) {
-    var own = new HashMap<>(headers);
-    own.remove(TraceContext.PARENT);
-    own.remove(TraceContext.STATE);
-    requireAtMost("the number of headers", own.size(), HEADERS_MAX);
-    requireAtMost("the headers' length in bytes", Json.bytes(own).length, HEADERS_BYTES_MAX);
-  }
-
-  public static void checkPayload(byte[] payload) {
-    requireAtMost("the payload's length in bytes", payload.length, PAYLOAD_BYTES_MAX);
   }
 
   private static void requireAtMost(String what, int value, int most) {

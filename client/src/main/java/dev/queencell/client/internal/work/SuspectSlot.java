@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 final class SuspectSlot {
   static final SuspectSlot OF_PROCESS = new SuspectSlot();
 
-  private CompletableFuture<Void> release = CompletableFuture.completedFuture(null);
+  private volatile CompletableFuture<Void> release = CompletableFuture.completedFuture(null);
 
   /** Empty if the slot is held; else completing the result releases it. */
   synchronized Optional<CompletableFuture<Void>> tryTake() {
@@ -24,10 +24,6 @@ final class SuspectSlot {
 
   /** Waits until the present holder has released the slot, or until the stop. */
   void awaitRelease(CompletableFuture<Void> stop) {
-    CompletableFuture<Void> present;
-    synchronized (this) {
-      present = release;
-    }
-    CompletableFuture.anyOf(present, stop).join();
+    CompletableFuture.anyOf(release, stop).join();
   }
 }
