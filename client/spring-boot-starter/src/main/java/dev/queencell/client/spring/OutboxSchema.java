@@ -45,7 +45,7 @@ final class OutboxSchema {
   }
 
   private static String creation(Access access) {
-    return CREATE.replace("{table}", access.tableName());
+    return CREATE.replace(" queen_outbox ", " " + access.tableName() + " ");
   }
 
   private static Refusal refusal(String verb, Access access, @Nullable Throwable cause) {

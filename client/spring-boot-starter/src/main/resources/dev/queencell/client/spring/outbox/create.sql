@@ -1,4 +1,4 @@
-CREATE TABLE IF NOT EXISTS {table} (
+CREATE TABLE IF NOT EXISTS queen_outbox (
   id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
   sender text NOT NULL,
   queue text NOT NULL,
@@ -12,4 +12,4 @@ CREATE TABLE IF NOT EXISTS {table} (
   retry_at timestamptz,
   set_aside boolean NOT NULL DEFAULT false
 );
-CREATE INDEX IF NOT EXISTS queen_outbox_waiting ON {table} (sender, queue, id) WHERE NOT set_aside;
+CREATE INDEX IF NOT EXISTS queen_outbox_waiting ON queen_outbox (sender, queue, id) WHERE NOT set_aside;
