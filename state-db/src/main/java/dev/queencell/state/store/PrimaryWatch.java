@@ -48,6 +48,7 @@ final class PrimaryWatch {
   }
 
   private void watch(Connection session) throws SQLException {
+    long switches = primary.status().switches();
     try {
       do {
         primary.inspect(session);
@@ -63,7 +64,10 @@ final class PrimaryWatch {
     } catch (SQLException e) {
       // A primary without its standby still serves reads.
       if (Primary.isLost(e) && !Commits.isUnconfirmed(e)) {
-        primary.cutSessions();
+        // After a failover, the sessions that are open belong to the new primary.
+        if (primary.status().switches() == switches) {
+          primary.cutSessions();
+        }
         emptyPool.run();
       }
       throw e;
