@@ -48,7 +48,7 @@ final class PrimaryWatch {
   }
 
   private void watch(Connection session) throws SQLException {
-    long switches = primary.status().switches();
+    var watched = primary.status();
     try {
       do {
         primary.inspect(session);
@@ -64,10 +64,7 @@ final class PrimaryWatch {
     } catch (SQLException e) {
       // A primary without its standby still serves reads.
       if (Primary.isLost(e) && !Commits.isUnconfirmed(e)) {
-        // After a failover, the sessions that are open belong to the new primary.
-        if (primary.status().switches() == switches) {
-          primary.cutSessions();
-        }
+        primary.cutSessionsOf(watched);
         emptyPool.run();
       }
       throw e;

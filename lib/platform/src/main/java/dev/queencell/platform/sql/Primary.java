@@ -251,6 +251,13 @@ public final class Primary {
     searchAgain();
   }
 
+  /** The same unless there was a failover since: the open sessions are then the new primary's. */
+  public synchronized void cutSessionsOf(PrimaryStatus earlier) {
+    if (earlier.switches() == switches) {
+      cutSessions();
+    }
+  }
+
   /**
    * Queries a session's server for its standbys and its {@link DatabaseAges}. Writes nothing.
    *
