@@ -150,7 +150,7 @@
                 </goals>
                 <configuration>
                   <doclint>all,-missing</doclint>
-                  <excludePackageNames>dev.queencell.client.internal.*</excludePackageNames>
+                  <excludePackageNames>dev.queencell.client.internal:dev.queencell.client.internal.*</excludePackageNames>
                 </configuration>
               </execution>
             </executions>
