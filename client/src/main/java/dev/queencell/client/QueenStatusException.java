@@ -9,7 +9,7 @@ public final class QueenStatusException extends QueenException {
   /** The {@link #reason()} of a 403 for a key that lacks the route's scope. */
   public static final String MISSING_SCOPE = "missing_scope";
 
-  @Serial private static final long serialVersionUID = 1;
+  @Serial private static final long serialVersionUID = 2;
 
   private final Refusal refusal;
 

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.JsonNode;
 
 /**
  * The client for timers: messages that the broker pushes later, once or on a {@link Schedule}. A
@@ -54,6 +53,10 @@ public final class Timers {
   record Response(List<Result> results) {}
 
   private record Schedules(List<Schedule> results) {}
+
+  private record Count(long count) {}
+
+  private record LastError(String lastError) {}
 
   private final Requests requests;
   private final ClientContext context;
@@ -106,7 +109,7 @@ public final class Timers {
    * happened, and for an unknown key.
    */
   public Optional<String> lastError(String queue, String key) {
-    return requests.get(path(queue, key), JsonNode.class).path("lastError").stringValueOpt();
+    return Optional.ofNullable(requests.get(path(queue, key), LastError.class).lastError());
   }
 
   /**
@@ -128,7 +131,7 @@ public final class Timers {
   /** Counts the pending timers whose keys have a prefix. */
   public long count(String queue, String prefix) {
     var path = path(queue) + "?mode=count&prefix=" + Requests.encode(prefix);
-    return requests.get(path, JsonNode.class).path("count").asLong(0);
+    return requests.get(path, Count.class).count();
   }
 
   private <T> T post(List<TimerOperation> operations, Class<T> type) {
