@@ -243,7 +243,7 @@ class TargetsIT {
       var failed = threads.submit(() -> script("test-target", "q"));
       var ack = pop(listed()).getFirst().ack("failed").put("error", "401 who?");
       deliverer(target, Outcome.FAILED).ack(ack);
-      assertTrue(failed.get().matches("1 .*401 who.*another secret.*"), failed.get());
+      assertTrue(failed.get().matches("1 .*401 who.*wrong secret.*"), failed.get());
     }
     assertTrue(script("target").contains("q " + URL + "2 healthy"));
     assertTrue(script("remove-target", "q").startsWith("0 "));
