@@ -220,6 +220,7 @@ class CrashMatrixIT {
   @MethodSource("points")
   void everyOperationIsWholeOrNotAtAllAndNeverTwice(Point point) throws Exception {
     var crashed = CELLS.stream().flatMap(cell -> prepare(point, cell).stream()).toList();
+    awaitCheckpointOfLeases(CELLS.get(Commit.OF_REDELIVERY.ordinal()));
     crash(point, crashed);
     var checks = new ArrayList<Executable>();
     for (var one : crashed) {
@@ -229,6 +230,11 @@ class CrashMatrixIT {
     }
     assertAll(checks);
     CELLS.forEach(CrashMatrixIT::assertOffsetsWithoutGapOrRepeat);
+  }
+
+  /** That checkpoint writes cursors, so it would be held in place of a pop that has to read. */
+  private static void awaitCheckpointOfLeases(Cell cell) {
+    Await.until("an empty log", () -> value(cell, "count(*) FROM queen.cursor_log").equals("0"));
   }
 
   private static void assertOffsetsWithoutGapOrRepeat(Cell cell) {
