@@ -129,7 +129,7 @@ class GrantsIT extends EdgeFixture {
 
   @Test
   void noRouteShowsOrChangesAQueueOutsideTheGrants() {
-    var before = rows.of(tenant);
+    var before = rows.checkpointed(tenant);
 
     for (var route : RouteTable.all()) {
       walk(route, this::sendWithGrants);
@@ -229,7 +229,7 @@ class GrantsIT extends EdgeFixture {
           call.header("x-queen-tenant", tenant.brokerTenantUuid() + ";" + grants);
           return (body == null ? call : call.body(json(body))).send();
         };
-    var before = rows.of(tenant);
+    var before = rows.checkpointed(tenant);
 
     RouteTable.all().stream()
         .filter(route -> route.path().matches("/(api|streams)/.*") && !isOfTheCell(route))
@@ -314,7 +314,7 @@ class GrantsIT extends EdgeFixture {
     var entry = "'Id':'a','MessageBody':'m','VisibilityTimeout':0,'ReceiptHandle':'" + handle + "'";
     var body = "{'QueueUrl':'%s','QueueName':'%s',%3$s,'Entries':[{%3$s}]}";
     var pair = Pair.of(client, key);
-    var before = rows.of(tenant);
+    var before = rows.checkpointed(tenant);
 
     for (var action : SqsAction.values()) {
       // The name that the action does not use is a granted one.
@@ -533,7 +533,7 @@ class GrantsIT extends EdgeFixture {
     done(key, "POST", "push", items(item("own", "p")));
     var own = done(key, "GET", "pop/queue/own", null).at("/messages/0/partitionId").asString();
     var id = PartitionId.parse(own);
-    var before = rows.of(tenant);
+    var before = rows.checkpointed(tenant);
     boolean hit = false;
 
     for (int queues = 1; queues <= 3; queues++) {
@@ -558,7 +558,7 @@ class GrantsIT extends EdgeFixture {
   @Test
   void noOtherSpellingOfANameReachesAQueueOutsideTheGrants() {
     admin("POST", "push", items("{'queue':'a\\\\hidden','payload':'%s'}".formatted(SECRET)));
-    var before = rows.of(tenant);
+    var before = rows.checkpointed(tenant);
 
     for (var name :
         List.of(
@@ -596,7 +596,7 @@ class GrantsIT extends EdgeFixture {
   @Test
   void aTransactionThatMixesBothQueuesDoesNothing() {
     var own = typed("push", item("own", "p"));
-    var before = rows.of(tenant);
+    var before = rows.checkpointed(tenant);
 
     for (var rest :
         List.of(

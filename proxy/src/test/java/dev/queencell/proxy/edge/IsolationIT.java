@@ -272,7 +272,7 @@ class IsolationIT {
     var shared = furnish(victim, "same", SECRET);
     var own = furnish(victim, "victims", SECRET);
     furnish(attacker, "same", "own");
-    var before = rows.of(victim);
+    var before = rows.checkpointed(victim);
     for (var kind : List.of("queue", "segment", "cursor", "dead_letters", "trace_names")) {
       assertTrue(before.stream().anyMatch(row -> row.startsWith(kind)), kind + " is there");
     }
@@ -406,7 +406,7 @@ class IsolationIT {
   void noOddHeadMakesOneTenantsConnectionAnothers(String odd) throws IOException {
     var things = furnish(victim, "same", SECRET);
     furnish(attacker, "same", "own");
-    var before = rows.of(victim);
+    var before = rows.checkpointed(victim);
     var header = odd.replace("VICTIM", victim.host()).replace("UUID", victim.brokerTenantUuid());
     var targets =
         List.of(

@@ -2,6 +2,7 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.broker.storage.TenantTable;
 import dev.queencell.proxy.TenantState;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.List;
@@ -21,6 +22,14 @@ final class TenantRows {
               .map(TenantRows::select)
               .collect(Collectors.joining(" UNION ALL ", "", " ORDER BY 1, 2"));
     }
+  }
+
+  /** The rows to compare later ones with: a checkpoint would still move logged leases into rows. */
+  List<String> checkpointed(TenantState.Tenant tenant) {
+    Await.until(
+        "the cursor log is empty",
+        () -> database.rows("SELECT stamp FROM queen.cursor_log").isEmpty());
+    return of(tenant);
   }
 
   List<String> of(TenantState.Tenant tenant) {
