@@ -79,6 +79,7 @@ record ProxyWarmUp(ProxyConfig config, SampleTraffic.Plan plan) implements WarmU
         var calls = new HttpCalls()) {
       var address = URI.create("http://%s:%d".formatted(SampleTraffic.HOST, cell.port()));
       var state = new StateClient(calls, address, "sample");
+      state.awaitStub();
       try (var metrics = new EdgeMetrics();
           var usedKeys = new UsedKeys(state);
           var owners = new Owners(calls, _ -> {})) {

@@ -89,6 +89,7 @@ public final class StateClient {
   static final long PATIENT_MS = 8_000;
 
   private static final long LEAVE_TIMEOUT_MS = 300;
+  private static final long STUB_START_MS = 60_000;
   private static final List<Header> JSON =
       List.of(new BasicHeader("Content-Type", ContentType.APPLICATION_JSON));
   private static final long TIMEOUT_MS = 2_000;
@@ -240,6 +241,15 @@ public final class StateClient {
       feedResponds.set(false);
       throw e;
     }
+  }
+
+  /**
+   * Prepares for a stub in this process, which has no change feed and is slow on a busy machine.
+   * Makes its first request, which loads classes, and allows later ones {@link #PATIENT_MS}.
+   */
+  public void awaitStub() {
+    require("/api/edge/clusters/stub", STUB_START_MS);
+    feedResponds.set(true);
   }
 
   /** For how long the change feed has been unavailable; 0 while it responds. */
