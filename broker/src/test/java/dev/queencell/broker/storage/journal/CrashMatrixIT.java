@@ -220,7 +220,9 @@ class CrashMatrixIT {
   @MethodSource("points")
   void everyOperationIsWholeOrNotAtAllAndNeverTwice(Point point) throws Exception {
     var crashed = CELLS.stream().flatMap(cell -> prepare(point, cell).stream()).toList();
-    awaitCheckpointOfLeases(CELLS.get(Commit.OF_REDELIVERY.ordinal()));
+    CELLS.stream()
+        .filter(cell -> cell.commit == Commit.OF_REDELIVERY)
+        .forEach(CrashMatrixIT::awaitCheckpointOfLeases);
     crash(point, crashed);
     var checks = new ArrayList<Executable>();
     for (var one : crashed) {

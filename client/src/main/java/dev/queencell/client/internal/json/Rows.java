@@ -50,7 +50,7 @@ public final class Rows {
     bounds = new int[2 * columns.length];
     try {
       if (shape == Shape.UNDER_MESSAGES) {
-        readObject(0, fields, fieldBounds, 0);
+        readObject(0, fields, fieldBounds, 0, /* isTop= */ true);
       } else if (shape == Shape.ARRAY_OR_ONE_ROW && bytes[text.afterSpace(0)] == '{') {
         readRow(0);
       } else {
@@ -79,17 +79,17 @@ public final class Rows {
     if (base == bounds.length) {
       bounds = Arrays.copyOf(bounds, 2 * base);
     }
-    return readObject(from, columns, bounds, base);
+    return readObject(from, columns, bounds, base, /* isTop= */ false);
   }
 
   /** Writes the bounds of the named values into {@code found}, from index {@code base} on. */
-  private int readObject(int from, byte[][] names, int[] found, int base) {
+  private int readObject(int from, byte[][] names, int[] found, int base, boolean isTop) {
     int at = text.afterSpace(text.after('{', from));
     while (bytes[at] != '}') {
       int name = text.after('"', text.afterComma(at));
       int afterName = text.afterString(name);
       int start = text.afterSpace(text.after(':', afterName));
-      boolean hasRows = names == fields && bytes[start] == '[' && text.startsWith(MESSAGES, name);
+      boolean hasRows = isTop && bytes[start] == '[' && text.startsWith(MESSAGES, name);
       int end = hasRows ? readArray(start) : text.afterValue(start);
       int index = indexOf(names, name, afterName - 1);
       if (index >= 0) {
