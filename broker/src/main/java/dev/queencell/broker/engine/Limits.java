@@ -25,7 +25,7 @@ public final class Limits {
   public static final int OPEN_MESSAGES_MAX = 120_000;
 
   /** The most heap of an open message: with a partition, a lease and a long caller to itself. */
-  public static final int OPEN_MESSAGE_BYTES = 1_536;
+  public static final int OPEN_MESSAGE_BYTES = 1_600;
 
   public static final int PARKED_CONSUMERS_MAX = 100_000;
   public static final int AWAITED_QUEUES_MAX = 1_000;
