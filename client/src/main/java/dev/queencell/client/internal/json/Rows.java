@@ -24,9 +24,7 @@ public final class Rows {
 
   private int size;
 
-  /** The wanted fields beside the rows, and the start and end of each one's value. */
-  private final byte[][] fields;
-
+  /** Start and end of each wanted field beside the rows. */
   private final int[] fieldBounds;
 
   /** Where the per-message objects are located in a JSON response. */
@@ -43,7 +41,6 @@ public final class Rows {
   /** Also finds these fields beside the rows. A response of another shape is malformed. */
   Rows(byte[] body, Shape shape, byte[][] columns, byte[][] fields) {
     this.columns = columns;
-    this.fields = fields;
     fieldBounds = new int[2 * fields.length];
     bytes = body;
     text = new JsonText(body);
