@@ -13,7 +13,6 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import dev.queencell.client.internal.AutoLock;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -44,10 +43,7 @@ class ClientArchitectureTest {
         .mayOnlyAccessLayers("json", "http")
         .whereLayer("work")
         .mayOnlyAccessLayers("json", "http")
-        .ensureAllClassesAreContainedInArchitectureIgnoring(
-            resideInAPackage(API)
-                .or(belongToAnyOf(AutoLock.class))
-                .or(simpleNameEndingWith("package-info")))
+        .ensureAllClassesAreContainedInArchitectureIgnoring(API, INTERNAL)
         .check(CLASSES);
   }
 

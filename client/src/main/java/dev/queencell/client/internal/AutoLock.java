@@ -3,7 +3,7 @@ package dev.queencell.client.internal;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** A reentrant lock for {@code try}-with-resources, where a monitor's one condition is too few. */
+/** A {@link ReentrantLock} that {@code try}-with-resources unlocks. */
 public final class AutoLock implements AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
 

@@ -24,7 +24,7 @@ final class TenantRows {
     }
   }
 
-  /** The rows to compare later ones with: a checkpoint would still move logged leases into rows. */
+  /** The tenant's rows once the cursor log is empty, so that no checkpoint changes them later. */
   List<String> checkpointed(TenantState.Tenant tenant) {
     Await.until(
         "the cursor log is empty",

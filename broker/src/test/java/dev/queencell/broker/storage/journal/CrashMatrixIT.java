@@ -234,7 +234,7 @@ class CrashMatrixIT {
     CELLS.forEach(CrashMatrixIT::assertOffsetsWithoutGapOrRepeat);
   }
 
-  /** That checkpoint writes cursors, so it would be held in place of a pop that has to read. */
+  /** Otherwise the test could kill the broker at the checkpoint's commit instead of the pop's. */
   private static void awaitCheckpointOfLeases(Cell cell) {
     Await.until("an empty log", () -> value(cell, "count(*) FROM queen.cursor_log").equals("0"));
   }

@@ -251,7 +251,7 @@ public final class Primary {
     searchAgain();
   }
 
-  /** The same unless there was a failover since: the open sessions are then the new primary's. */
+  /** Calls {@link #cutSessions}, unless a failover since {@code earlier} has replaced them. */
   public synchronized void cutSessionsOf(PrimaryStatus earlier) {
     if (earlier.switches() == switches) {
       cutSessions();
