@@ -6,7 +6,7 @@
 
   <groupId>dev.queencell</groupId>
   <artifactId>queen-cell</artifactId>
-  <version>4.0.0</version>
+  <version>5.0.0</version>
   <packaging>pom</packaging>
   <name>Queen Cell</name>
   <description>A message-queue cell on PostgreSQL that can be capped, filled with tenants and measured.</description>

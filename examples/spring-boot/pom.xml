@@ -15,7 +15,7 @@
 
   <properties>
     <java.version>25</java.version>
-    <queencell.version>4.0.0</queencell.version>
+    <queencell.version>5.0.0</queencell.version>
   </properties>
 
   <repositories>

@@ -17,7 +17,7 @@
 name: queen-cell
 
 x-service: &service
-  image: ${QUEENCELL_IMAGE:-localhost/queen-cell:4.0.0}
+  image: ${QUEENCELL_IMAGE:-localhost/queen-cell:5.0.0}
   restart: unless-stopped
   init: true
   read_only: true

@@ -73,7 +73,7 @@ spec:
       securityContext: { runAsNonRoot: true, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: state
-          image: localhost/queen-cell:4.0.0
+          image: localhost/queen-cell:5.0.0
           args: [state]
           envFrom: [{ configMapRef: { name: queen-cell } }]
           env:
@@ -117,7 +117,7 @@ spec:
       securityContext: { runAsNonRoot: true, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: broker
-          image: localhost/queen-cell:4.0.0
+          image: localhost/queen-cell:5.0.0
           args: [broker]
           envFrom: [{ configMapRef: { name: queen-cell } }]
           env:
@@ -160,7 +160,7 @@ spec:
       securityContext: { runAsNonRoot: true, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: proxy
-          image: localhost/queen-cell:4.0.0
+          image: localhost/queen-cell:5.0.0
           args: [proxy]
           envFrom: [{ configMapRef: { name: queen-cell } }]
           env:

@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.queencell</groupId>
     <artifactId>queen-cell</artifactId>
-    <version>4.0.0</version>
+    <version>5.0.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>test-support</artifactId>

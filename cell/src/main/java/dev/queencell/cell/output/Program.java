@@ -42,7 +42,7 @@ public abstract class Program implements Runnable {
         .setExecutionExceptionHandler(Program::failed);
   }
 
-  /** The release of this jar, like {@code 4.0.0}. */
+  /** The release of this jar, like {@code 5.0.0}. */
   public static String version() {
     return Resources.text(Program.class, "version.txt").strip();
   }
