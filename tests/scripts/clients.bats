@@ -224,12 +224,12 @@ patterns_at_a_low_rate() {
 # follow PAGE [HEADING]: runs the page's commands, up to the heading where they begin to need ids of the reader's.
 follow() { sed "/^## ${2:-no such heading}/,\$d" "$ROOT/docs/developers/$1" | blocks bash; }
 
-# follow_java_page: its programs as one, with the queue that its Spring section declares.
+# follow_java_page: its programs as one, with the queue that the Spring page declares.
 follow_java_page() {
   local page=$ROOT/docs/developers/java-client.md
   {
     sed '/^## Test your code/,$d' "$page" | blocks java | sed 's/^void main()/& throws Exception/; 0,/^}$/{/^}$/d}'
-    sed -n 's/^ *return new QueenQueue(/queen.configure(/p' "$page"
+    sed -n 's/^ *return new QueenQueue(/queen.configure(/p' "$ROOT/docs/developers/spring.md"
     echo 'IO.println("declared"); }'
   } >Page.java
   printf '%s\n' 'billing Order[number='{42,7,8,9}']' declared 'importing '{contacts,stock}.csv >expected

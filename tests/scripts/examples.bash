@@ -126,7 +126,7 @@ spring_boot_example() {
   enter_example spring-boot
   version=$(sed -n 's:^  <version>\(.*\)</version>:\1:p' "$ROOT/pom.xml")
   grep -qF "<queencell.version>$version<" pom.xml
-  sed -n '/^### Test a transactional send/,/^### /p' "$ROOT/docs/developers/java-client.md" | blocks java >shown
+  sed -n '/^## Test a transactional send/,/^## /p' "$ROOT/docs/developers/spring.md" | blocks java >shown
   [[ -s shown && $(sed 's/^  //' src/test/java/shop/ShopTest.java) == *"$(<shown)"* ]]
   use_new_database spring
   install -m 0644 -- "$jdk/lib/security/cacerts" trusted

@@ -166,7 +166,7 @@ class OutboxIT {
     awaitError(shop, "delaySeconds");
     awaitGauge(shop, "queen.outbox.set.aside", 1.0);
 
-    var page = Files.readString(Path.of("../../docs/developers/java-client.md"));
+    var page = Files.readString(Path.of("../../docs/developers/spring.md"));
     var resend = Pattern.compile("UPDATE queen_outbox [^;]*;").matcher(page).results();
     DATABASE.execute(
         "UPDATE queen_outbox SET due_at = NULL", resend.findFirst().orElseThrow().group());
