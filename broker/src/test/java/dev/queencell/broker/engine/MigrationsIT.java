@@ -53,7 +53,7 @@ class MigrationsIT {
 
   /** The last migration of each release. */
   private static final List<String> RELEASED =
-      List.of("8", "19", "36", "45", "74", "75", "77", "78", "79");
+      List.of("8", "19", "36", "45", "74", "75", "77", "78", "79", "80");
 
   private static final String LAST_OF_RELEASE_0_7 = "75";
 
