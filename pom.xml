@@ -63,7 +63,7 @@
     <!-- For tests: the proxy's check of signatures is held to this SDK's signer. -->
     <aws-sdk.version>2.61.10</aws-sdk.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <java-otp.version>0.4.0</java-otp.version>
+    <java-otp.version>1.0.0</java-otp.version>
     <commons-codec.version>1.23.0</commons-codec.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
     <zxcvbn.version>1.9.0</zxcvbn.version>
