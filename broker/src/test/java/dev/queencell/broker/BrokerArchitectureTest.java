@@ -198,7 +198,7 @@ class BrokerArchitectureTest {
     assertEquals("", String.join("\n", against));
   }
 
-  /** Others use a cursor as a {@code GroupCursor}, and its rules as a {@code DeliveryMode}. */
+  /** Others use a cursor as a {@code GroupCursor}, and its rules as a {@code Leasing}. */
   @Test
   void onlyItsOwnPackageKnowsTheClassOfACursor() {
     var classes = CLASSES.get(ROOT + ".writer.queue.GroupCursor").getAllSubclasses();

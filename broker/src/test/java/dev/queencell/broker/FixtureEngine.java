@@ -23,6 +23,7 @@ import dev.queencell.broker.engine.QueueSettings;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.DeliveryMode;
 import dev.queencell.broker.storage.Disk;
 import dev.queencell.broker.storage.Frames;
 import dev.queencell.broker.storage.QueueOptions;
@@ -110,7 +111,7 @@ public final class FixtureEngine implements Engine {
             0, 1_767_323_045_123_456L, frames.toBytes(), 0, items.size(), 1, 0, false, false);
     var claim =
         new PopResult.Claim(
-            "q", items.getFirst().partition(), PARTITION, null, false, List.of(run));
+            "q", items.getFirst().partition(), PARTITION, DeliveryMode.SPAN, false, List.of(run));
     return new PopResult(request.autoAck() ? null : LEASE, List.of(claim));
   }
 

@@ -1,6 +1,9 @@
 package dev.queencell.broker.engine;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.storage.DeliveryMode;
 import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.broker.storage.Segment;
 import java.util.List;
@@ -60,7 +63,7 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
       boolean differs = conflates != request.subscriber().conflation();
       boolean surprises =
           request.subscriber().choosesJobs()
-              && options.leasesSpans()
+              && options.delivery() == SPAN
               && !(conflates || options.declaresDelivery() || options.needsSpans());
       return (!conflates || conflation) && (!differs || conflict) && (!surprises || undeclaredSpan)
           ? this
@@ -72,14 +75,13 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
   /**
    * The messages that a pop has taken from one partition.
    *
-   * @param delivery the option of a queue with a lease for each message; null for a span
    * @param allowsPrefetch whether a worker may hold such messages before it can start them
    */
   public record Claim(
       String queue,
       String partition,
       UUID partitionId,
-      String delivery,
+      DeliveryMode delivery,
       boolean allowsPrefetch,
       List<Run> runs) {}
 

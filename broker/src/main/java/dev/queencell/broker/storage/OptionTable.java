@@ -97,6 +97,9 @@ public final class OptionTable {
   }
 
   private static Class<?> typeOf(RecordComponent component) {
+    if (component.getType().isEnum()) {
+      return String.class;
+    }
     return component.getType() == Integer.class ? int.class : component.getType();
   }
 

@@ -1,7 +1,11 @@
 package dev.queencell.broker.storage;
 
+import static dev.queencell.broker.storage.DeliveryMode.JOBS;
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.queencell.platform.Json;
+import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -68,10 +72,11 @@ public record QueueOptions(
         String leaseDurability,
     @Option(
             byDefault = "",
-            oneOf = {DELIVERY_SPAN, DELIVERY_JOBS, DELIVERY_SHARED, DELIVERY_ORDERED},
+            oneOf = {"span", "jobs", "shared", "ordered"},
             shownAtDefault = false)
         @JsonProperty("delivery")
-        String ownDelivery,
+        @JsonSerialize(nullsUsing = DeliveryMode.NotSet.class)
+        DeliveryMode ownDelivery,
     @Option(byDefault = "0", unit = "messages", min = 0, max = 120_000, shownAtDefault = false)
         int partitionConcurrency,
     @Option(byDefault = "0", unit = "deliveries", min = 0, max = 1_000_000, shownAtDefault = false)
@@ -83,7 +88,7 @@ public record QueueOptions(
     @Option(byDefault = "0", unit = "s", min = 0, max = 31_536_000, shownAtDefault = false)
         int emptyPartitionSeconds,
     @Option(byDefault = "{\"pops\":false,\"pushes\":false}", shownAtDefault = false) Paused paused,
-    String chosenDelivery,
+    DeliveryMode chosenDelivery,
     boolean hasFormerRetries,
     boolean delaysMessages,
     long orphanedAtMicros,
@@ -132,18 +137,6 @@ public record QueueOptions(
 
   /** A pop responds at once, and its lease is written only when it has lasted a while. */
   public static final String LEASES_RELAXED = "relaxed";
-
-  /** One consumer at a time holds the next messages of a partition. */
-  public static final String DELIVERY_SPAN = "span";
-
-  /** Each message has its own lease, and waits for no other. */
-  public static final String DELIVERY_SHARED = "shared";
-
-  /** Each message has its own lease, and overtakes no other. */
-  public static final String DELIVERY_ORDERED = "ordered";
-
-  /** The partition {@link #DEFAULT_PARTITION} is as in "shared", and all others as in "ordered". */
-  public static final String DELIVERY_JOBS = "jobs";
 
   /** The partition of the messages that name none. */
   public static final String DEFAULT_PARTITION = "Default";
@@ -197,7 +190,7 @@ public record QueueOptions(
   public ObjectNode inForce() {
     return Json.mapper()
         .<ObjectNode>valueToTree(this)
-        .put("delivery", delivery())
+        .put("delivery", delivery().toString())
         .put("retryLimit", retryLimit())
         .put("retryLimitCounts", retryLimitCounts())
         .put("retryDelay", retryDelay())
@@ -205,13 +198,13 @@ public record QueueOptions(
   }
 
   private Retries defaultRetries() {
-    if (target != null && !leasesSpans()) {
+    if (target != null && delivery() != SPAN) {
       return Retries.TARGET;
     }
     if (sqs != null || hasFormerRetries) {
       return Retries.AT_ONCE;
     }
-    return keepsOrderIn(DEFAULT_PARTITION) ? Retries.IN_ORDER : Retries.SHARED;
+    return delivery().keepsOrderIn(DEFAULT_PARTITION) ? Retries.IN_ORDER : Retries.SHARED;
   }
 
   public int retryLimit() {
@@ -263,25 +256,42 @@ public record QueueOptions(
     return timeShift == null ? unshifted : unshifted + timeShift.totalMicros;
   }
 
-  /** The mode in force: the declared one, else the chosen one, else "span". */
-  public String delivery() {
-    if (declaresDelivery()) {
+  /**
+   * Decides the delivery mode of a consumer group. The first of these that applies wins:
+   *
+   * <ol>
+   *   <li>the queue's option {@code delivery};
+   *   <li>the mode that a delayed job or another option has chosen for the queue;
+   *   <li>{@code span}, if an option is set that only this mode has;
+   *   <li>the mode that the group's first pop has asked for.
+   * </ol>
+   */
+  public DeliveryMode deliveryFor(DeliveryMode ofFirstPop) {
+    if (ownDelivery != null) {
       return ownDelivery;
     }
-    return chosenDelivery == null ? DELIVERY_SPAN : chosenDelivery;
+    if (chosenDelivery != null) {
+      return chosenDelivery;
+    }
+    return needsSpans() ? SPAN : ofFirstPop;
+  }
+
+  /** The mode of a group whose first pop has asked for none. */
+  public DeliveryMode delivery() {
+    return deliveryFor(SPAN);
   }
 
   public boolean declaresDelivery() {
-    return !ownDelivery.isEmpty();
+    return ownDelivery != null;
   }
 
   /** Whether all groups have the same mode; otherwise the first pop of each one decides. */
   public boolean hasMode() {
-    return chosenDelivery != null || declaresDelivery() || needsSpans();
+    return deliveryFor(JOBS) == deliveryFor(SPAN);
   }
 
   public boolean isSpanForAll() {
-    return hasMode() && leasesSpans();
+    return deliveryFor(JOBS) == SPAN;
   }
 
   /** Whether an option is set that "span" lacks. */
@@ -294,23 +304,9 @@ public record QueueOptions(
     return windowBuffer > 0 || relaxesLeases();
   }
 
-  /** Whether a lease covers a span of a partition, and not single messages. */
-  public boolean leasesSpans() {
-    return delivery().equals(DELIVERY_SPAN);
-  }
-
-  /** Whether no message of a partition overtakes another. */
-  public boolean keepsOrderIn(String partition) {
-    return switch (delivery()) {
-      case DELIVERY_SHARED -> false;
-      case DELIVERY_JOBS -> !partition.equals(DEFAULT_PARTITION);
-      default -> true;
-    };
-  }
-
   /** Whether the queue has had delayed jobs, and a partition lets later ones overtake them. */
   public boolean defersJobsIn(String partition) {
-    return delaysMessages && !keepsOrderIn(partition);
+    return delaysMessages && !delivery().keepsOrderIn(partition);
   }
 
   /** Whether {@code retry} and expired leases count towards {@code retryLimit}. */

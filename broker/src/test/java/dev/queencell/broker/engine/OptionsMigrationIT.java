@@ -137,7 +137,8 @@ class OptionsMigrationIT {
   void everyQueueKeepsItsModeWhoeverPopsIt() {
     for (int id = 0; id < CASES.size(); id++) {
       assertEquals(
-          CASES.get(id).stored().path("delivery").asString("span"), migrated(id).delivery());
+          CASES.get(id).stored().path("delivery").asString("span"),
+          migrated(id).delivery().toString());
       assertTrue(migrated(id).hasMode());
     }
   }

@@ -252,7 +252,7 @@ final class RandomClients {
     byPartition.forEach((partition, got) -> {
       history.note(group + " " + got);
       var accounting = ledgers.get(group + partition);
-      var modeThere = modeIn(group, partition, result.claims().getFirst().delivery());
+      var modeThere = modeIn(group, partition, result.claims().getFirst().delivery().toString());
       accounting.delivered(got, !modeThere.equals("shared"), history.lastCommitMs(), LEASE_MS);
       if (undelivered) {
         got.forEach(accounting::givenBack);
@@ -266,9 +266,8 @@ final class RandomClients {
   }
 
   /** A pop may be served in the very commit of a change, so there its response tells the mode. */
-  private String modeIn(String group, String partition, String claimed) {
+  private String modeIn(String group, String partition, String ofGroup) {
     var mode = modes.get(group);
-    var ofGroup = claimed == null ? "span" : claimed;
     assertTrue(ofGroup.equals(mode) || isChanging, "delivered as " + ofGroup + ", not " + mode);
     if (ofGroup.equals("jobs")) {
       return partition.equals("Default") ? "shared" : "ordered";

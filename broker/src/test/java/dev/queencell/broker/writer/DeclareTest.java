@@ -63,7 +63,7 @@ class DeclareTest {
     assertEquals(List.of(), declare(WORKER));
     assertEquals(List.of("leaseTime", "retryLimit"), declare("'retryLimit':6,'leaseTime':9"));
 
-    assertEquals("shared", queue.view().options().delivery());
+    assertEquals("shared", queue.view().options().delivery().toString());
     assertEquals(5, queue.view().options().retryLimit());
     assertEquals(List.of("first"), texts(queue.pop(9)));
   }
@@ -142,7 +142,7 @@ class DeclareTest {
     assertEquals(
         List.of("delivery"), declare(Declarer.PARTNER, "shop.orders", "'delivery':'shared'"));
     assertEquals(List.of(), declare(WORKER));
-    assertEquals("shared", queue.view().options().delivery());
+    assertEquals("shared", queue.view().options().delivery().toString());
   }
 
   @ParameterizedTest
@@ -160,7 +160,7 @@ class DeclareTest {
     assertEquals(before, queue.view().options());
     assertEquals(List.of(), declare(options));
     assertEquals(List.of(), declare(Declarer.PARTNER, "shop.orders", options));
-    assertEquals(mode, queue.view().options().delivery());
+    assertEquals(mode, queue.view().options().delivery().toString());
     assertEquals(retries, queue.view().options().retryLimit());
   }
 
@@ -172,7 +172,7 @@ class DeclareTest {
     assertEquals(List.of("delivery"), declare("'delivery':'shared'"));
 
     work();
-    assertEquals("span", queue.view().options().delivery());
+    assertEquals("span", queue.view().options().delivery().toString());
   }
 
   @ParameterizedTest

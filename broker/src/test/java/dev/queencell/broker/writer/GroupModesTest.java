@@ -16,6 +16,7 @@ import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.host.PagingSizes;
+import dev.queencell.broker.storage.DeliveryMode;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.delivery.Subscriptions;
 import java.time.Duration;
@@ -80,7 +81,7 @@ class GroupModesTest {
   }
 
   private String shownMode() {
-    return queue.view().options().delivery();
+    return queue.view().options().delivery().toString();
   }
 
   private void pass(int seconds) {
@@ -201,7 +202,7 @@ class GroupModesTest {
     pass(9);
     assertEquals(
         mode.equals("span"),
-        result(other, 1, other.equals("work")).claims().getFirst().delivery() == null);
+        result(other, 1, other.equals("work")).claims().getFirst().delivery() == DeliveryMode.SPAN);
   }
 
   @Test
@@ -240,7 +241,7 @@ class GroupModesTest {
 
     queue.configure("'delivery':'jobs'");
     ack("work", job, AckStatus.COMPLETED);
-    assertEquals("jobs", result("log", 1, false).claims().getFirst().delivery());
+    assertEquals(DeliveryMode.JOBS, result("log", 1, false).claims().getFirst().delivery());
   }
 
   @ParameterizedTest

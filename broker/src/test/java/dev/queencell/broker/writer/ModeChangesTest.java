@@ -56,7 +56,7 @@ class ModeChangesTest {
   }
 
   private String mode() {
-    return queue.view().options().delivery();
+    return queue.view().options().delivery().toString();
   }
 
   private void assertRefused(String mode, String advice) {

@@ -110,7 +110,7 @@ class PagedBacklogTest {
   }
 
   private int complete(List<Received> messages) {
-    boolean keepsOrder = !queue.view().options().delivery().equals("shared");
+    boolean keepsOrder = !queue.view().options().delivery().toString().equals("shared");
     for (var text : SimulatedQueue.texts(messages)) {
       assertTrue(
           !keepsOrder || pendingBeside(text).getFirst().equals(text), text + " is out of order");

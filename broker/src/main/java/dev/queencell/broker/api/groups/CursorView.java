@@ -1,5 +1,7 @@
 package dev.queencell.broker.api.groups;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.api.http.Document;
 import dev.queencell.broker.api.http.Times;
 import dev.queencell.broker.engine.GroupState;
@@ -160,7 +162,7 @@ public final class CursorView {
 
   /** Whether the next message has failed more often than is routine. */
   boolean isFailing() {
-    return group.options.leasesSpans() ? isRepeated() : hasFailedTwice(delivery);
+    return group.options.delivery() == SPAN ? isRepeated() : hasFailedTwice(delivery);
   }
 
   private static boolean hasFailedTwice(GroupState.Delivery job) {
@@ -202,7 +204,7 @@ public final class CursorView {
     if (group.targetTrouble().isPresent() && (!isDelayed() || oldestIsTried)) {
       return Alarm.FAILING;
     }
-    if (isPostponed(delivery) && group.options.keepsOrderIn(state.partition())) {
+    if (isPostponed(delivery) && group.options.delivery().keepsOrderIn(state.partition())) {
       // The messages behind it are meant to wait too.
       return null;
     }
@@ -221,7 +223,7 @@ public final class CursorView {
    * or is in flight for the first or second time.
    */
   private boolean isRoutine() {
-    if (group.options.leasesSpans()) {
+    if (group.options.delivery() == SPAN) {
       return false;
     }
     return delivery.attempts() == 0 ? isDelayed() : reason() != Reason.NO_CONSUMER && !isFailing();

@@ -1,5 +1,7 @@
 package dev.queencell.broker.api.groups;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.api.http.Document;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PopRequest;
@@ -218,10 +220,10 @@ public final class GroupView {
   /** The mode of delivery and the open messages of some cursors; nothing for spans. */
   Document openCounts(List<CursorView> some, GroupState.PagedCursors paged) {
     var counts = new Document();
-    return options.leasesSpans()
+    return options.delivery() == SPAN
         ? counts
         : counts
-            .put("delivery", options.delivery())
+            .put("delivery", options.delivery().toString())
             .put(
                 "openMessages",
                 paged.open() + some.stream().mapToLong(one -> one.state.open().messages()).sum())

@@ -1,5 +1,7 @@
 package dev.queencell.broker.api.groups;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.api.groups.CursorView.Alarm;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,7 +56,7 @@ public record Stall(Alarm cause, Instant since) {
     var options = cursor.group.options;
     // A rate also holds back a partition that has a permit at this instant.
     boolean isThrottled =
-        state.delivery().limited() || (options.partitionRate() > 0 && !options.leasesSpans());
+        state.delivery().limited() || (options.partitionRate() > 0 && options.delivery() != SPAN);
     boolean waits = state.lag() > state.open().leased() && (isSilent || !isThrottled);
     return waits ? Optional.of(Alarm.BEHIND) : Optional.empty();
   }

@@ -1,5 +1,7 @@
 package dev.queencell.broker.api.http;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.storage.OptionTable;
 import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.platform.Json;
@@ -14,7 +16,7 @@ public final class OptionsDocument {
     var values = o.inForce();
     // Either switch keeps dead letters, so one that is off alone has no effect.
     values.put("deadLetterQueue", o.deadLetters()).put("dlqAfterMaxRetries", o.deadLetters());
-    if (o.leasesSpans() && !o.declaresDelivery()) {
+    if (o.delivery() == SPAN && !o.declaresDelivery()) {
       values.put("delivery", ""); // Queen MQ's clients get the options that they know.
     }
     var document = Json.object();

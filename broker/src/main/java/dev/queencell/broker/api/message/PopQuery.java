@@ -16,7 +16,6 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.TenantLimits;
-import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.platform.HttpProblem;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
@@ -109,8 +108,8 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
 
   private static boolean choosesJobs(Query query) {
     return switch (query.text("defaultDelivery")) {
-      case QueueOptions.DELIVERY_JOBS -> true;
-      case QueueOptions.DELIVERY_SPAN -> false;
+      case "jobs" -> true;
+      case "span" -> false;
       case null -> false;
       default -> throw HttpProblem.badRequest("defaultDelivery must be \"jobs\" or \"span\"");
     };

@@ -1,5 +1,9 @@
 package dev.queencell.broker.api.message;
 
+import static dev.queencell.broker.storage.DeliveryMode.JOBS;
+import static dev.queencell.broker.storage.DeliveryMode.ORDERED;
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.api.json.JsonOut;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.storage.Frames;
@@ -125,7 +129,7 @@ final class PopResponse {
       shared.raw(PARTITION).string(claim.partition());
       lease(shared);
       shared.raw(GROUP).string(group);
-      if (claim.delivery() != null) {
+      if (claim.delivery() != SPAN) {
         delivery(claim, shared);
       }
       for (var run : claim.runs()) {
@@ -157,8 +161,8 @@ final class PopResponse {
    * consumer that misses that field, or judges a pop by its first message, then breaks no order.
    */
   private static void delivery(PopResult.Claim claim, JsonOut json) {
-    boolean isJobs = claim.delivery().equals(QueueOptions.DELIVERY_JOBS);
-    json.raw(DELIVERY).string(isJobs ? QueueOptions.DELIVERY_ORDERED : claim.delivery());
+    boolean isJobs = claim.delivery() == JOBS;
+    json.raw(DELIVERY).string((isJobs ? ORDERED : claim.delivery()).toString());
     if (isJobs && claim.partition().equals(QueueOptions.DEFAULT_PARTITION)) {
       json.raw(UNORDERED);
     }

@@ -1,5 +1,7 @@
 package dev.queencell.broker.api.queues;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.api.http.Document;
 import dev.queencell.broker.api.http.MessageCounts;
 import dev.queencell.broker.api.http.OptionsDocument;
@@ -32,9 +34,9 @@ record QueueDocuments(QueueView queue) {
             .put("pending", queue.pending())
             .put("processing", queue.processing())
             .put("deadLetter", queue.deadLetters());
-    var delivery = queue.options().leasesSpans() ? null : queue.options().delivery();
+    var delivery = queue.options().delivery();
     return row()
-        .putUnlessNull("delivery", delivery)
+        .putUnlessNull("delivery", delivery == SPAN ? null : delivery.toString())
         .putUnlessNull("sqs", sqs())
         .putUnlessNull("target", target())
         .putAll(storage())

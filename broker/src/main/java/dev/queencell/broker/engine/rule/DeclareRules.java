@@ -1,6 +1,8 @@
 package dev.queencell.broker.engine.rule;
 
 import static dev.queencell.broker.engine.rule.OptionsJson.choosing;
+import static dev.queencell.broker.storage.DeliveryMode.JOBS;
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
 
 import dev.queencell.broker.engine.Declarer;
 import dev.queencell.broker.storage.OptionTable;
@@ -74,7 +76,7 @@ public final class DeclareRules {
    */
   public static List<String> changed(Declarer declarer, QueueOptions before, QueueOptions after) {
     if (declarer == Declarer.WORKER && isModeOpen(before)) {
-      return Stream.of(QueueOptions.DELIVERY_SPAN, QueueOptions.DELIVERY_JOBS)
+      return Stream.of(SPAN, JOBS)
           .map(mode -> differing(choosing(before, mode), choosing(after, mode)))
           .min(Comparator.comparingInt(List::size))
           .orElseThrow();
@@ -96,8 +98,7 @@ public final class DeclareRules {
 
   /** Neither a declaration nor a choice of "span" has settled the queue's mode. */
   public static boolean isModeOpen(QueueOptions options) {
-    return !options.declaresDelivery()
-        && !QueueOptions.DELIVERY_SPAN.equals(options.chosenDelivery());
+    return !options.declaresDelivery() && options.chosenDelivery() != SPAN;
   }
 
   private static List<String> differing(JsonNode these, JsonNode those) {

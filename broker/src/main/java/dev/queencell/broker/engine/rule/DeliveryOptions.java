@@ -1,10 +1,12 @@
 package dev.queencell.broker.engine.rule;
 
 import static dev.queencell.broker.engine.OptionRefusedException.require;
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.storage.DeliveryMode;
 import dev.queencell.broker.storage.QueueOptions;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -26,7 +28,7 @@ public final class DeliveryOptions {
         options.retryDelayMax() <= 0 || options.retryDelayMax() >= options.retryDelay(),
         "retryDelayMax must be 0, or at least options.retryDelay (%d ms)"
             .formatted(options.retryDelay()));
-    if (options.leasesSpans()) {
+    if (options.delivery() == SPAN) {
       var why = "only \"jobs\", \"shared\" and \"ordered\" lease single messages";
       require(options.partitionConcurrency() <= 0, refusal("partitionConcurrency", options, why));
       require(options.partitionRate() <= 0, refusal("partitionRate", options, why));
@@ -87,7 +89,7 @@ public final class DeliveryOptions {
     boolean blocks =
         item.delaySeconds() > 0
             && item.partition().equals(PushItem.DEFAULT_PARTITION)
-            && options.leasesSpans();
+            && options.delivery() == SPAN;
     return blocks
         ? "a delayed message would block all later ones in the partition Default; declare the queue"
             + " with delivery \"jobs\", name a partition, set a timer, or delay all messages with"
@@ -96,7 +98,7 @@ public final class DeliveryOptions {
   }
 
   /** Why a queue can't take the option that chooses its mode, beside a group of the other one. */
-  public static String choiceRefusal(QueueOptions options, String group, String delivery) {
+  public static String choiceRefusal(QueueOptions options, String group, DeliveryMode delivery) {
     var ofSpans = options.windowBuffer() > 0 ? "windowBuffer" : "leaseDurability \"relaxed\"";
     var ofJobs = options.partitionRate() > 0 ? "partitionRate" : "partitionConcurrency";
     return ("options.%s can't be combined with delivery \"%s\", which the consumer group %s has;"
@@ -106,14 +108,14 @@ public final class DeliveryOptions {
 
   /** Why a group of a queue can't conflate; null when it can. */
   public static String conflationRefusal(QueueOptions options) {
-    return options.leasesSpans()
+    return options.delivery() == SPAN
         ? null
         : refusal("conflation", options, "it completes messages that nobody has acknowledged");
   }
 
   /** Why a stream can't read a queue; null when it can. */
   public static String cycleRefusal(QueueOptions options) {
-    return options.leasesSpans()
+    return options.delivery() == SPAN
         ? null
         : refusal("a stream's cycle", options, "its state needs one consumer for each partition");
   }

@@ -1,8 +1,11 @@
 package dev.queencell.broker.engine.rule;
 
 import static dev.queencell.broker.engine.OptionRefusedException.require;
+import static dev.queencell.broker.storage.DeliveryMode.JOBS;
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
 
 import dev.queencell.broker.engine.OptionRefusedException;
+import dev.queencell.broker.storage.DeliveryMode;
 import dev.queencell.broker.storage.OptionTable;
 import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.broker.storage.SqsOptions;
@@ -10,6 +13,7 @@ import dev.queencell.broker.storage.Target;
 import dev.queencell.platform.Json;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -68,7 +72,7 @@ public final class OptionsJson {
       }
     }
     if (result.hasNonNull(CHOSEN_DELIVERY) && result.get(DELIVERY).stringValue().isEmpty()) {
-      result.put(DELIVERY, current.ownDelivery());
+      result.put(DELIVERY, Objects.toString(current.ownDelivery(), ""));
     }
     // Queen MQ's client libraries send false for a program that has chosen nothing.
     if (current != null && current.encryptionEnabled() && !changes.path(ENCRYPTION).isNull()) {
@@ -91,12 +95,12 @@ public final class OptionsJson {
     result.set(PAUSER, pauser(current, result.get(PAUSED), changes.get(PAUSER)));
     var options = Json.mapper().treeToValue(result, QueueOptions.class);
     if (options.needsSpans() && !options.declaresDelivery()) {
-      options = choosing(options, QueueOptions.DELIVERY_SPAN); // As if the options had come first.
+      options = choosing(options, SPAN); // As if the options had come first.
     } else if (options.needsJobs()) {
       options = ofJobs(options);
     }
     require(
-        options.sqs() == null || options.delivery().equals(current.delivery()),
+        options.sqs() == null || options.delivery() == current.delivery(),
         "delivery of an SQS queue can't be changed");
     require(
         options.target() == null || !options.isSpanForAll(),
@@ -175,13 +179,13 @@ public final class OptionsJson {
   }
 
   /** A copy with another {@code chosenDelivery}. */
-  public static QueueOptions choosing(QueueOptions options, String delivery) {
+  public static QueueOptions choosing(QueueOptions options, DeliveryMode delivery) {
     return with(options, Collections.singletonMap(CHOSEN_DELIVERY, delivery));
   }
 
   /** The options with the mode "jobs", unless they have a mode. */
   public static QueueOptions ofJobs(QueueOptions options) {
-    return options.hasMode() ? options : choosing(options, QueueOptions.DELIVERY_JOBS);
+    return options.hasMode() ? options : choosing(options, JOBS);
   }
 
   /** A copy with another {@code orphanedAtMicros}. */

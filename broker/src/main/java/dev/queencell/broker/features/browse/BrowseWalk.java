@@ -1,5 +1,7 @@
 package dev.queencell.broker.features.browse;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.engine.MessageOrder;
 import dev.queencell.broker.engine.PartitionState;
 import dev.queencell.broker.writer.WriterCalls;
@@ -76,7 +78,8 @@ final class BrowseWalk {
   private void addStragglers(MessageOrder before) {
     var trimmed =
         partitions.values().stream()
-            .filter(partition -> partition.firstOffset() > 0 && !partition.options().leasesSpans())
+            .filter(
+                partition -> partition.firstOffset() > 0 && partition.options().delivery() != SPAN)
             .toList();
     if (trimmed.isEmpty()) {
       return;

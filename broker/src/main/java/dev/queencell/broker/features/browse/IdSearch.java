@@ -1,5 +1,7 @@
 package dev.queencell.broker.features.browse;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.engine.PartitionState;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.storage.Frames;
@@ -105,7 +107,7 @@ final class IdSearch {
 
   /** The newest copy of an open message at or below an offset, among a number of rows. */
   Optional<Segment> copyUpTo(long lastOffset, long rowsMax) {
-    if (partition.options().leasesSpans()) {
+    if (partition.options().delivery() == SPAN) {
       return Optional.empty();
     }
     var scan = rows.copy(partition.id(), key, lastOffset, rowsMax);

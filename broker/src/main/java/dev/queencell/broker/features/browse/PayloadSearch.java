@@ -1,5 +1,7 @@
 package dev.queencell.broker.features.browse;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.api.json.Utf8;
 import dev.queencell.broker.engine.PartitionState;
 import dev.queencell.broker.storage.Frames;
@@ -100,7 +102,7 @@ final class PayloadSearch {
   /** Whether a partition has few messages, and no straggler that has outlived its segment. */
   private static boolean isShort(PartitionState partition) {
     return partition.nextOffset() <= SHORT_MESSAGES_MAX
-        && (partition.firstOffset() == 0 || partition.options().leasesSpans());
+        && (partition.firstOffset() == 0 || partition.options().delivery() == SPAN);
   }
 
   /** Announces the segments that {@link #fits} may check next, so that they are read together. */

@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer.admin;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.storage.Segment;
@@ -67,7 +69,7 @@ public record GroupAdmin(
       command.finish(Outcome.NOT_FIRST);
     } else if (deadLetters.isOverQuota(cursor)) {
       command.finish(Outcome.OVER_QUOTA);
-    } else if (!cursors.modeOf(cursor).loads(cursor, offset, command::resume)
+    } else if (!cursors.leasingOf(cursor).loads(cursor, offset, command::resume)
         && !deadLetters.reads(lookup, cursor, offset, command::resume)
         && !deadLetters.looksUpRedriveQueue(
             cursor, DeadLetterFiling.policyOf(cursor), command::resume)) {
@@ -85,7 +87,7 @@ public record GroupAdmin(
             ? cause + ": " + lastReported.text()
             : cause;
     deadLetters.file(cursor, segment, offset, error, cursor.status().failuresOf(offset));
-    cursors.modeOf(cursor).giveUp(cursor, offset);
+    cursors.leasingOf(cursor).giveUp(cursor, offset);
   }
 
   public Outcome endLease(CursorKey key, UUID leaseId) {
@@ -93,7 +95,7 @@ public record GroupAdmin(
     if (cursor == null) {
       return Outcome.NO_CURSOR;
     }
-    return cursors.modeOf(cursor).endLease(cursor, leaseId) ? Outcome.DONE : Outcome.NOT_LEASED;
+    return cursors.leasingOf(cursor).endLease(cursor, leaseId) ? Outcome.DONE : Outcome.NOT_LEASED;
   }
 
   /** Null if the group does not read the partition; creates a subscriber's missing cursor. */
@@ -179,7 +181,7 @@ public record GroupAdmin(
 
   /** Whether no cursor may move forward: a seek back drops no work, unless leases cover ranges. */
   private static boolean neverSkips(Seek seek, Group group) {
-    return seek.back() && !group.options().leasesSpans();
+    return seek.back() && group.delivery() != SPAN;
   }
 
   /** Makes pops begin at the oldest partitions again, after the seek of a whole queue. */

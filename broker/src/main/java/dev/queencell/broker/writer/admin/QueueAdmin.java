@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer.admin;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.engine.Declared;
 import dev.queencell.broker.engine.Declarer;
 import dev.queencell.broker.engine.OptionRefusedException;
@@ -112,9 +114,9 @@ public record QueueAdmin(
   private static boolean mayChangeMode(Declarer declarer, Queue queue, QueueOptions after) {
     var before = queue.options();
     if (queue.poppedGroups().noneMatch(group -> ModeChanges.affects(after, group))) {
-      return !before.declaresDelivery() || before.delivery().equals(after.delivery());
+      return !before.declaresDelivery() || before.delivery() == after.delivery();
     }
-    boolean hasSpanGroup = queue.poppedGroups().anyMatch(group -> group.options().leasesSpans());
+    boolean hasSpanGroup = queue.poppedGroups().anyMatch(group -> group.delivery() == SPAN);
     return declarer == Declarer.WORKER && DeclareRules.isModeOpen(before) && !hasSpanGroup;
   }
 
@@ -179,7 +181,7 @@ public record QueueAdmin(
     if (!ModeChanges.affects(options, group)) {
       return;
     }
-    var from = group.options().delivery();
+    var from = group.delivery();
     var to = group.deliveryUnder(options);
     if (group.hasPopped() && !options.declaresDelivery()) {
       throw new OptionRefusedException(DeliveryOptions.choiceRefusal(options, group.name, from));

@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer.calls;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
@@ -280,7 +282,7 @@ public record Seeks(WriterCalls calls) {
     // The direction is irrelevant where leases cover ranges (spans): cursors go either way there.
     boolean needsSearch =
         isWholeQueue
-            && !queue.optionsOf(key.group()).leasesSpans()
+            && queue.optionsOf(key.group()).delivery() != SPAN
             && PagedQueue.of(queue).mayHavePassed(group, since);
     var partitions = queue.partitionsNamed(key.partition());
     boolean isByName = isWholeQueue && group != null && group.popsByName();

@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer.delivery;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
@@ -24,7 +26,7 @@ import java.util.UUID;
 /**
  * Collects the messages for one try of a pop, within its batch size and its response's byte limit.
  * While the basket {@link #wantsMore}, {@code PopClaims} passes it to one ready cursor after
- * another. The cursor's {@link DeliveryMode} adds an {@link Offer}, or starts a database read.
+ * another. The cursor's {@link Leasing} adds an {@link Offer}, or starts a database read.
  *
  * <p>Nothing is leased while the basket fills. So a pop that finds 10 of its 100 messages in memory
  * can leave those to other pops, wait for its reads, and try again with a new basket.
@@ -163,12 +165,12 @@ public final class Basket {
     return wanted <= 0 || !hasCapacity();
   }
 
-  /** One partition's part of the response; it names the way of delivery unless that is a span. */
+  /** One partition's part of the response. */
   public static Claim claimOf(GroupCursor cursor, List<Run> runs) {
     var partition = cursor.partition;
     var options = cursor.options();
-    var delivery = options.leasesSpans() ? null : options.delivery();
-    boolean allowsPrefetch = delivery != null && !options.limitsDeliveries();
+    var delivery = options.delivery();
+    boolean allowsPrefetch = delivery != SPAN && !options.limitsDeliveries();
     return new Claim(
         partition.queue.key.name(),
         partition.name,

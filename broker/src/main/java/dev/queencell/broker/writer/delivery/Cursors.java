@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer.delivery;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.writer.ack.AckBatch;
 import dev.queencell.broker.writer.ack.Acknowledgements;
 import dev.queencell.broker.writer.ack.Acks;
@@ -15,28 +17,28 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
- * Creates the cursors of consumer groups, each of its group's {@link DeliveryMode}. To save memory
- * and rows, a subscriber has no cursor in a partition that it has yet to read from its beginning;
+ * Creates the cursors of consumer groups, each of its group's {@link Leasing}. To save memory and
+ * rows, a subscriber has no cursor in a partition that it has yet to read from its beginning;
  * {@link #findOrAddCursor} makes one. {@link Subscriptions} places those that start elsewhere. A
  * cursor at {@code firstOffset() - 1} gets all kept messages; at {@code nextOffset() - 1}, none.
  */
-public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, DeliveryMode jobs)
+public record Cursors(OpenCommit commit, ColdReader reader, Leasing span, Leasing jobs)
     implements Acknowledgements.Source {
-  public DeliveryMode modeOf(GroupCursor cursor) {
-    return modeOf(cursor.group);
+  public Leasing leasingOf(GroupCursor cursor) {
+    return leasingOf(cursor.group);
   }
 
-  private DeliveryMode modeOf(Group group) {
-    return group.options().leasesSpans() ? span : jobs;
+  private Leasing leasingOf(Group group) {
+    return group.delivery() == SPAN ? span : jobs;
   }
 
   @Override
   public Acks acks(GroupCursor cursor, AckBatch batch) {
-    return modeOf(cursor).acks(cursor, batch);
+    return leasingOf(cursor).acks(cursor, batch);
   }
 
   public GroupCursor add(Group group, Partition partition, long committed) {
-    var cursor = modeOf(group).newCursor(group, partition, committed);
+    var cursor = leasingOf(group).newCursor(group, partition, committed);
     group.rotation.added(cursor);
     return partition.addCursor(cursor);
   }
@@ -44,7 +46,7 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
   /** Replaces a cursor without leases or open messages by one of its group's new mode. */
   void convert(GroupCursor cursor) {
     var partition = cursor.partition;
-    var next = modeOf(cursor).newCursor(cursor.group, partition, cursor.passed());
+    var next = leasingOf(cursor).newCursor(cursor.group, partition, cursor.passed());
     reader.freeFetched(cursor);
     cursor.endSuspension();
     commit.replace(cursor, next);
@@ -82,7 +84,7 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
   public GroupCursor view(Group group, Partition partition) {
     var cursor = partition.cursor(group);
     return cursor == null && group.subscribes()
-        ? modeOf(group).newCursor(group, partition, partition.firstOffset() - 1)
+        ? leasingOf(group).newCursor(group, partition, partition.firstOffset() - 1)
         : cursor;
   }
 

@@ -1,7 +1,12 @@
 package dev.queencell.broker.writer.delivery;
 
+import static dev.queencell.broker.storage.DeliveryMode.ORDERED;
+import static dev.queencell.broker.storage.DeliveryMode.SHARED;
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.rule.OptionsJson;
+import dev.queencell.broker.storage.DeliveryMode;
 import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
@@ -10,8 +15,8 @@ import dev.queencell.broker.writer.queue.QueueDirectory;
 import java.util.HashMap;
 
 /**
- * Changes the delivery mode of consumer groups. A group has its queue's declared mode, else the one
- * that a delayed job or an option has chosen for the queue, else the one of its own first pop.
+ * Changes the delivery mode of consumer groups. {@link QueueOptions#deliveryFor} decides which mode
+ * a group has.
  *
  * <p>A cursor without a lease and without open messages is only a position, which means the same in
  * every mode. So a group's mode changes only while that holds for its cursors, or if it only gives
@@ -48,9 +53,9 @@ public record ModeChanges(QueueDirectory directory, Cursors cursors) {
    * overdraw the tenant's memory, since a consumer must always get in.
    */
   public void chooseJobs(Group group) {
-    if (!group.queue.options().hasMode() && group.options().leasesSpans()) {
+    if (!group.queue.options().hasMode() && group.delivery() == SPAN) {
       group.chooseJobs();
-      follow(group, QueueOptions.DELIVERY_SPAN);
+      follow(group, SPAN);
     }
   }
 
@@ -61,18 +66,16 @@ public record ModeChanges(QueueDirectory directory, Cursors cursors) {
 
   /** Whether other options would give a group another mode. */
   public static boolean affects(QueueOptions next, Group group) {
-    return !group.deliveryUnder(next).equals(group.options().delivery());
+    return group.deliveryUnder(next) != group.delivery();
   }
 
   /** Why a group can't take the mode of other options now, and what to do; null when it can. */
   public static String obstacle(Group group, QueueOptions changed) {
     var queue = group.queue;
-    var next = OptionsJson.choosing(changed, group.deliveryUnder(changed));
-    boolean isSpan = group.options().leasesSpans();
-    boolean dropsOrder =
-        next.delivery().equals(QueueOptions.DELIVERY_SHARED)
-            || group.options().delivery().equals(QueueOptions.DELIVERY_ORDERED);
-    if (queue.partitionCount() == 0 || (dropsOrder && !isSpan && !next.leasesSpans())) {
+    var next = group.deliveryUnder(changed);
+    boolean isSpan = group.delivery() == SPAN;
+    boolean dropsOrder = next == SHARED || group.delivery() == ORDERED;
+    if (queue.partitionCount() == 0 || (dropsOrder && !isSpan && next != SPAN)) {
       return null; // Without partitions it has no cursors, even while its subscription is placed.
     }
     if (isSpan && holdsSpan(group)) {
@@ -99,7 +102,7 @@ public record ModeChanges(QueueDirectory directory, Cursors cursors) {
             .anyMatch(cursor -> cursor.leasedCount() > 0 || cursor.suspension().awaitsRetry());
   }
 
-  private static boolean needsDraining(Group group, QueueOptions next) {
+  private static boolean needsDraining(Group group, DeliveryMode next) {
     var paged = group.queue.pagedOut();
     var all = group.cursors();
     boolean hasRead =
@@ -120,19 +123,19 @@ public record ModeChanges(QueueDirectory directory, Cursors cursors) {
    * {@linkplain GroupCursor#reconsider reconsider} them.
    */
   public void change(Queue queue, String namespace, String task, QueueOptions options) {
-    var before = new HashMap<Group, String>();
-    queue.groups.values().forEach(group -> before.put(group, group.options().delivery()));
+    var before = new HashMap<Group, DeliveryMode>();
+    queue.groups.values().forEach(group -> before.put(group, group.delivery()));
     queue.change(namespace, task, options);
     directory.write(queue);
     queue.groups.values().forEach(group -> follow(group, before.get(group)));
   }
 
   /** Brings a group's cursors and pops in line with its mode, if that was another before. */
-  private void follow(Group group, String before) {
-    if (group.options().delivery().equals(before)) {
+  private void follow(Group group, DeliveryMode before) {
+    if (group.delivery() == before) {
       return;
     }
-    if (group.options().leasesSpans() || before.equals(QueueOptions.DELIVERY_SPAN)) {
+    if (group.delivery() == SPAN || before == SPAN) {
       group.queue.pagedOut().convert(group);
       group.cursors().forEach(cursors::convert);
     }

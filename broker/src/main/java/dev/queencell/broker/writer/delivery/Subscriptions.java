@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer.delivery;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.storage.Timeline;
 import dev.queencell.broker.writer.queue.ColdReader;
@@ -56,7 +58,7 @@ public record Subscriptions(
     }
     boolean isNew = !group.isRegistered();
     long soughtMicros = isNew ? group.subscribedFromMicros() : 0;
-    if (soughtMicros != 0 && !group.options().leasesSpans() && group.queue.hasCopies()) {
+    if (soughtMicros != 0 && group.delivery() != SPAN && group.queue.hasCopies()) {
       // It has sought as a span, so a seeding from that time makes up for the seek's backfill.
       group.register(TIMESTAMP, soughtMicros, /* conflates= */ false);
       isNew = false;
@@ -93,7 +95,7 @@ public record Subscriptions(
 
   private void fixStart(Group group, PopRequest request) {
     boolean conflates =
-        request.subscriber().conflation() && !group.isQueueMode() && group.options().leasesSpans();
+        request.subscriber().conflation() && !group.isQueueMode() && group.delivery() == SPAN;
     if (request.subscribesToAll()) {
       group.register(Group.MODE_ALL, /* fromMicros= */ 0, conflates);
     } else if (request.subscriber().from() == null) {

@@ -1,6 +1,6 @@
 /**
  * What all ways of delivery have in common, and the interface that hides them; begin with {@code
- * DeliveryMode}. The packages {@code span} and {@code jobs} implement it.
+ * Leasing}. The packages {@code span} and {@code jobs} implement it.
  *
  * <p>{@code Cursors} creates a cursor, and {@code Subscriptions} places it at its start. {@code
  * markDirty} has it stored; {@code markReady} and {@code followHead} queue it for pops, in its

@@ -6,8 +6,8 @@ import dev.queencell.broker.writer.ack.Acks;
 import dev.queencell.broker.writer.ack.RecentErrors;
 import dev.queencell.broker.writer.delivery.Basket;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
-import dev.queencell.broker.writer.delivery.DeliveryMode;
 import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.delivery.Leasing;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
@@ -28,7 +28,7 @@ public record JobDelivery(
     RecentErrors errors,
     DeadLetterFiling deadLetters,
     TargetOutcomes targets)
-    implements DeliveryMode {
+    implements Leasing {
   @Override
   public GroupCursor newCursor(Group group, Partition partition, long committed) {
     return new MessageCursor(group, partition, committed, commit, reader, budget, leases, timeouts);

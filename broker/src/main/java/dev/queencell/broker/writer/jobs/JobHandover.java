@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer.jobs;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
@@ -45,7 +47,7 @@ public record JobHandover(
     var walk =
         walk(
             group,
-            group.options().leasesSpans() ? Stream.empty() : unplaced, // Spans have no copies.
+            group.delivery() == SPAN ? Stream.empty() : unplaced, // Spans have no copies.
             one -> needsBackfill(group, one) || Backfill.inherits(one.cursor(group)));
     if (mayHavePagedSources(group, sinceMicros) || (group.inherits() && group.defersJobs())) {
       long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group);
@@ -80,7 +82,7 @@ public record JobHandover(
   @Override
   public boolean needsBackfill(Group group, Partition partition) {
     return group.queue.hasCopies()
-        && !group.options().leasesSpans()
+        && group.delivery() != SPAN
         && Backfill.sources(group, partition).findAny().isPresent();
   }
 
@@ -91,7 +93,7 @@ public record JobHandover(
   private static boolean mayHavePagedSources(Group group, long sinceMicros) {
     var paged = group.queue.pagedOut();
     return paged.totals().outliving() > 0
-        && !group.options().leasesSpans()
+        && group.delivery() != SPAN
         && sinceMicros <= paged.newestMicros()
         && group.queue.groups.values().stream()
             .anyMatch(other -> other != group && paged.hasDeferred(other));

@@ -111,7 +111,7 @@ final class MessageCursor extends GroupCursor {
       Leases leases,
       MessageTimeouts timeouts) {
     super(group, partition, committed);
-    this.ordered = options().keepsOrderIn(partition.name);
+    this.ordered = options().delivery().keepsOrderIn(partition.name);
     this.commit = commit;
     this.reader = reader;
     this.budget = budget;
@@ -707,7 +707,8 @@ final class MessageCursor extends GroupCursor {
   /** After retention or new options: closes messages that have neither segment nor copy. */
   @Override
   public void reconsider() {
-    ordered = options().keepsOrderIn(partition.name); // Begins only while no message is open.
+    ordered =
+        options().delivery().keepsOrderIn(partition.name); // Begins only while no message is open.
     var message = open.after(committed()); // Those up to there have copies.
     while (message != null && message.offset < partition.firstOffset()) {
       close(message);

@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer.jobs;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.engine.rule.Visibility;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.jobs.CopyWalk.Copy;
@@ -155,7 +157,7 @@ final class Requeue {
     // A backfill takes copies from a cursor that defers. A span gets only what has a segment.
     boolean wasBackfilled =
         group.subscribes()
-            && (!group.options().leasesSpans() || copy.offset() >= cursor.partition.firstOffset())
+            && (group.delivery() != SPAN || copy.offset() >= cursor.partition.firstOffset())
             && group.subscribedFromMicros() <= createdAt
             && cursor.defers();
     // An older group has passed the message itself, if only by a seek. A younger one has got it if

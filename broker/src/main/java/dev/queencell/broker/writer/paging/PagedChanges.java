@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer.paging;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.engine.rule.RetentionPolicy;
 import dev.queencell.broker.engine.rule.Visibility;
 import dev.queencell.broker.storage.PagedRows.Position;
@@ -45,7 +47,7 @@ record PagedChanges(PagedQueue paged) {
     boolean mayKeepDeferred = hadDeferred && !endsAllDeferred(placement);
     record(group, placement, mayKeepDeferred);
     // In a queue that leases single messages, skipping messages counts as consuming them.
-    paged.of(group).hasConsumed |= skipsAll && !group.options().leasesSpans();
+    paged.of(group).hasConsumed |= skipsAll && group.delivery() != SPAN;
     sums.readByGroup.put(group, sums.stored);
     sums.outlivingByGroup.put(group, sums.outliving);
     if (hadDeferred) {
@@ -167,8 +169,8 @@ record PagedChanges(PagedQueue paged) {
       var options = paged.queue.options();
       // These changes may end a delay, a backoff or a rate limit sooner than the rows say.
       if (Visibility.delayMicros(options) < Visibility.delayMicros(before)
-          || (options.leasesSpans() && !options.equals(before))
-          || !options.delivery().equals(before.delivery())
+          || (options.delivery() == SPAN && !options.equals(before))
+          || options.delivery() != before.delivery()
           || options.partitionRate() != before.partitionRate()
           || options.partitionRateSeconds() < before.partitionRateSeconds()) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);

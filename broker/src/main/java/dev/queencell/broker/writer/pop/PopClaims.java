@@ -103,7 +103,7 @@ final class PopClaims {
           Segment.bytesOf(cursor.fetched()), Math.min(RESPONSE_BYTES_MAX, pressure.popBytesMax()));
     }
     cursor.skipDeleted();
-    cursors.modeOf(cursor).offer(cursor, basket);
+    cursors.leasingOf(cursor).offer(cursor, basket);
   }
 
   /**

@@ -1,7 +1,11 @@
 package dev.queencell.broker.writer.queue;
 
+import static dev.queencell.broker.storage.DeliveryMode.JOBS;
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.storage.DeliveryMode;
 import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.broker.storage.Rows.GroupRow;
 import dev.queencell.platform.Counts;
@@ -201,9 +205,13 @@ public final class Group {
     return choseJobs ? queue.jobsOptions : queue.options;
   }
 
+  public DeliveryMode delivery() {
+    return deliveryUnder(queue.options);
+  }
+
   /** The group's delivery mode if its queue had other options. */
-  public String deliveryUnder(QueueOptions other) {
-    return choseJobs && !other.hasMode() ? QueueOptions.DELIVERY_JOBS : other.delivery();
+  public DeliveryMode deliveryUnder(QueueOptions other) {
+    return other.deliveryFor(choseJobs ? JOBS : SPAN);
   }
 
   /** False if only seeks have named the group. Its cursors are then spans, but it has no mode. */
@@ -226,7 +234,7 @@ public final class Group {
 
   /** A span gets no backfill, so a whole queue's seek is kept for a first pop as jobs. */
   public void noteSeek(String partition, Seek seek) {
-    boolean lacksBackfill = options().leasesSpans() && seek.sinceMicros() <= nowMicros();
+    boolean lacksBackfill = delivery() == SPAN && seek.sinceMicros() <= nowMicros();
     long micros = lacksBackfill ? Math.max(1, seek.sinceMicros()) : 0;
     if (partition == null && !hasPopped() && micros != subscribedFromMicros) {
       subscribedFromMicros = micros;

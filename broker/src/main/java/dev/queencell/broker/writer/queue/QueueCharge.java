@@ -1,5 +1,8 @@
 package dev.queencell.broker.writer.queue;
 
+import static dev.queencell.broker.storage.DeliveryMode.JOBS;
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.broker.storage.SqsOptions;
 import dev.queencell.broker.storage.Target;
@@ -103,7 +106,7 @@ public final class QueueCharge {
   }
 
   private int cursorBytes(QueueOptions options) {
-    boolean hasOnlySpans = options.leasesSpans() && (options.hasMode() || queue.jobsGroups == 0);
+    boolean hasOnlySpans = options.deliveryFor(queue.jobsGroups == 0 ? SPAN : JOBS) == SPAN;
     return hasOnlySpans ? SPAN_CURSOR_BYTES : MESSAGE_CURSOR_BYTES;
   }
 
@@ -191,7 +194,7 @@ public final class QueueCharge {
    */
   public boolean admitsLeases(String group) {
     return heldBytes <= SPAN_LEASES_BYTES_MIN
-        || !queue.optionsOf(group).leasesSpans()
+        || queue.optionsOf(group).delivery() != SPAN
         || (accounting.admitsOverdraft(/* bytes= */ 1)
             && !queue.activity.hasTooManyLeases(queue.groups.get(group)));
   }

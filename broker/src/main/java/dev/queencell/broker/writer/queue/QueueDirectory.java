@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer.queue;
 
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.broker.engine.DeadLetterCommands;
 import dev.queencell.broker.engine.Limits;
@@ -193,7 +195,7 @@ public final class QueueDirectory {
     var differing = DeclareRules.differingAsStored(queue.options, implicit);
     return !queue.isSqs()
         && (differing.isEmpty()
-            || (differing.equals(List.of("delivery")) && queue.options.leasesSpans()))
+            || (differing.equals(List.of("delivery")) && queue.options.delivery() == SPAN))
         && queue.namespace.equals(part(queue.key.name(), 0))
         && queue.task.equals(part(queue.key.name(), 1));
   }

@@ -5,8 +5,8 @@ import dev.queencell.broker.writer.ack.Acks;
 import dev.queencell.broker.writer.ack.RecentErrors;
 import dev.queencell.broker.writer.delivery.Basket;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
-import dev.queencell.broker.writer.delivery.DeliveryMode;
 import dev.queencell.broker.writer.delivery.ExpiredMessages;
+import dev.queencell.broker.writer.delivery.Leasing;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
@@ -23,7 +23,7 @@ public record SpanDelivery(
     QueueMinutes history,
     RecentErrors errors,
     DeadLetterFiling deadLetters)
-    implements DeliveryMode {
+    implements Leasing {
   @Override
   public GroupCursor newCursor(Group group, Partition partition, long committed) {
     return new SpanCursor(leases, group, partition, committed);

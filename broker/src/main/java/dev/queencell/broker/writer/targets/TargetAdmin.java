@@ -1,5 +1,8 @@
 package dev.queencell.broker.writer.targets;
 
+import static dev.queencell.broker.storage.DeliveryMode.JOBS;
+import static dev.queencell.broker.storage.DeliveryMode.SPAN;
+
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.TargetCommands;
 import dev.queencell.broker.engine.TargetCommands.Change;
@@ -91,7 +94,7 @@ public record TargetAdmin(
     }
     var own = queue == null ? null : queue.groups.get(PopRequest.QUEUE_MODE);
     if ((popped != null && popped.options().isSpanForAll() && !popped.groups.isEmpty())
-        || (own != null && own.hasPopped() && own.options().leasesSpans())) {
+        || (own != null && own.hasPopped() && own.delivery() == SPAN)) {
       throw unsupported(
           "a queue can't have a target once it has been popped with delivery \"span\", by the default "
               + "group or by all; change its delivery to \"jobs\" or \"shared\" first");
@@ -116,7 +119,7 @@ public record TargetAdmin(
   private static QueueOptions withLeasePerMessage(QueueOptions options) {
     var changes = Json.object();
     if (options.isSpanForAll()) {
-      changes.put("delivery", QueueOptions.DELIVERY_JOBS);
+      changes.put("delivery", JOBS.toString());
     }
     try {
       return OptionsJson.apply(options, changes, /* replace= */ false);

@@ -11,6 +11,7 @@ import dev.queencell.broker.api.message.PopResponse.Chosen;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopResult.Claim;
 import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.storage.DeliveryMode;
 import dev.queencell.broker.storage.Frames;
 import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.storage.Timeline;
@@ -177,7 +178,7 @@ class PopResponseTest {
 
   private static Claim claim(String partition, int attempt, Run... runs) {
     var delivered = Stream.of(runs).map(run -> run.delivered(attempt, 0, false, false)).toList();
-    return new Claim("q", partition, PARTITION, null, false, delivered);
+    return new Claim("q", partition, PARTITION, DeliveryMode.SPAN, false, delivered);
   }
 
   private static JsonNode read(PopResult result, String queue, String group) {

@@ -8,11 +8,11 @@ import dev.queencell.broker.writer.queue.Partition;
 import java.util.UUID;
 
 /**
- * One way of delivering messages: {@code span} leases a range, and {@code jobs} each message by
- * itself. Its cursors expire their own leases. Every cursor that a method takes is one that this
- * mode has made.
+ * One way of leasing messages: the mode {@code span} leases a range, and the other modes each
+ * message by itself. Its cursors expire their own leases. Every cursor that a method takes is one
+ * that this object has made.
  */
-public interface DeliveryMode {
+public interface Leasing {
   /** Makes a cursor that has completed all up to an offset; the caller adds it to its partition. */
   GroupCursor newCursor(Group group, Partition partition, long committed);
 
