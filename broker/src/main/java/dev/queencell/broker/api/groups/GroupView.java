@@ -181,6 +181,9 @@ public final class GroupView {
         .put("subscriptionTimestamp", subscription.map(GroupState.Subscription::from))
         .put("subscriptionCreatedAt", subscription.map(GroupState.Subscription::createdAt))
         .put("conflation", conflation)
+        .put("retryLimit", options.retryLimit())
+        .put("retryDelay", options.retryDelay())
+        .put("retryDelayMax", options.retryDelayMax())
         .put(
             "reason",
             paused ? "paused" : due.map(cursor -> cursor.reason().word()).orElse("caught_up"))

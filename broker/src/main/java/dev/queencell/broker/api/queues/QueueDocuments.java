@@ -25,7 +25,8 @@ record QueueDocuments(QueueView queue) {
         .put("namespace", queue.namespace())
         .put("task", queue.task())
         .put("storage", "segments")
-        .put("options", OptionsDocument.of(queue.options()));
+        .put("options", OptionsDocument.of(queue.options()))
+        .put("explicitOptions", OptionsDocument.explicit(queue.options()));
   }
 
   Document listRow() {
@@ -75,6 +76,7 @@ record QueueDocuments(QueueView queue) {
     var options = OptionsDocument.of(queue.options());
     return identity()
         .put("options", options.put("namespace", queue.namespace()).put("task", queue.task()))
+        .put("explicitOptions", OptionsDocument.explicit(queue.options()))
         .putUnlessNull("target", target())
         .put("partitions", partitions.map(QueueDocuments::detailOf))
         .put("totals", totals())

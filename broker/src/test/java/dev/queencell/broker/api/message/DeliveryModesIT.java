@@ -86,6 +86,38 @@ class DeliveryModesIT extends SkippingBrokerCase {
   }
 
   @Test
+  void aQueueNamesTheOptionsThatAreSetAndEachGroupShowsThoseInForce() {
+    client.push("q", "p", "a");
+    client.pop("q", "consumerGroup=work&defaultDelivery=jobs");
+    client.pop("q", "consumerGroup=log&autoAck=true");
+    assertEquals("[]", client.getOk("resources/queues/q").get("explicitOptions").toString());
+    assertEquals(Map.of("work", "10 1000 60000", "log", "3 1000 60000"), retriesOfGroups());
+
+    var set = client.configure("q", "{\"retryLimit\":10,\"retryDelay\":50,\"leaseTime\":9}");
+    assertEquals("[\"retryLimit\",\"retryDelay\"]", set.at("/explicitOptions").toString());
+    assertEquals(Map.of("work", "10 50 0", "log", "10 50 0"), retriesOfGroups());
+
+    client.configure("q", "{\"retryLimit\":null,\"retryDelay\":null,\"delivery\":\"jobs\"}");
+    assertEquals(
+        "[\"delivery\"]", client.getOk("resources/queues/q").get("explicitOptions").toString());
+  }
+
+  private Map<String, String> retriesOfGroups() {
+    return client
+        .getOk("consumer-groups")
+        .valueStream()
+        .collect(
+            Collectors.toMap(
+                group -> group.get("name").stringValue(),
+                group ->
+                    "%s %s %s"
+                        .formatted(
+                            group.get("retryLimit"),
+                            group.get("retryDelay"),
+                            group.get("retryDelayMax"))));
+  }
+
+  @Test
   void aGroupShowsItsLongestJobThroughRenewalsAndBehindOneInBackoff() {
     queue("shared", ",\"retryDelay\":3600000,\"leaseTime\":3600", "failing", "long");
     assertDone(client.ack(pop(1).getFirst(), "failed"));
