@@ -98,13 +98,13 @@ django_example() {
   stop_worker
 }
 
-worker_processes() {
-  cp -R -- "$ROOT/tests/scripts/libraries/worker-process" "$APP/"
-  cd "$APP/worker-process" || return
+# recipes UNITTEST-ARGUMENT…: runs tests of libraries/recipes, which save the page's files beside themselves.
+recipes() {
+  cd "$(mktemp -d "$APP/XXXXXX")" || return
+  cp -- "$ROOT"/tests/scripts/libraries/recipes/*.* .
   ln -s -- "$EXAMPLE_MODULES" node_modules
-  use_new_database workers
   unset PYTHONDONTWRITEBYTECODE
-  PYTHONPATH=$APP timeout 900 "$EXAMPLE_PYTHON" recipes.py "$ROOT/docs/developers/patterns.md" 3>&-
+  PATTERNS_PAGE=$ROOT/docs/developers/patterns.md PYTHONPATH=$APP timeout 900 "$EXAMPLE_PYTHON" -m unittest "$@" 3>&-
 }
 
 express_example() {

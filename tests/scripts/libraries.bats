@@ -166,7 +166,15 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 @test "the FastAPI example passes its tests, and serves a job's result" { fastapi_example; }
 # bats test_tags=breadth
 @test "the Django example passes its tests, and survives dropped database connections" { django_example; }
-@test "the worker processes of the patterns outlive a child, keep their jobs apart, and end as one" { worker_processes; }
+@test "the worker processes of the patterns run both kinds of handler, outlive a child, and end as one" {
+  use_new_database workers
+  recipes test_worker_process -k Async -k test_jobs_run
+}
+# bats test_tags=breadth
+@test "the additions to the worker processes run plain handlers, and stop with their children" {
+  use_new_database plain_workers
+  recipes test_worker_process -k Plain
+}
 @test "the Express example passes its tests and a type check, and writes a mail" { express_example; }
 # bats test_tags=breadth
 @test "the Spring Boot example is built from the cell's URL, passes its test, and sends each order once through a kill" { spring_boot_example; }
