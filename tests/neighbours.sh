@@ -37,7 +37,7 @@ with its TLS settings. Otherwise the script starts it, and afterwards stops it o
   --cell-cpus N --cell-mem G --cap HOW --pg WHERE --home DIR --port-base N --build|--no-build
   --keep-up           leave the cell running, with the settings of the measurement
   --destroy-data      use the cell even if it has real tenants; by default, the script leaves such a cell
-                      alone, and measures a temporary cell with the same caps, TLS and plans
+                      alone, and measures a scratch (temporary) cell with the same caps, TLS and plans
 
 Exit codes: 0 passed, 1 error, 2 invalid command line, 3 a quiet tenant had an error or a p99 above the
 limit, 130 interrupted.

@@ -30,8 +30,9 @@ describes the shapes. LOADER-OPTIONS apply to both sides.
   --rounds N          how often each side is measured at each rate      (default $ROUNDS_DEFAULT)
   --resume            continue the interrupted run in --out, keeping its finished points
 
-  --paired            measure the running cell without restarting it or deleting messages. There is one run
-                      for each rate, which switches between the sides every --seconds, in random order.
+  --paired            measure without restarting the cell or deleting messages. If the cell has real tenants,
+                      a scratch cell is measured in its place (see --destroy-data). There is one run for
+                      each rate, which switches between the sides every --seconds, in random order.
                       Before the first run, both sides get $WARM_UP_RATE messages/s for --warmup seconds.
                       The defaults become --rates $PAIRED_RATE --rounds $PAIRED_ROUNDS --seconds $PAIRED_SECONDS --warmup $PAIRED_WARMUP, which takes
                       under 4 minutes. The sides may differ in -target, -push-batch, -dedup-window, -auto-ack,

@@ -25,7 +25,7 @@ unchanged, with its TLS settings. Otherwise the script starts it, and afterwards
   --cell-cpus N --cell-mem G --cap HOW --pg WHERE --home DIR --port-base N --build|--no-build
   --keep-up           leave the cell running, with the settings of the measurement
   --destroy-data      use the cell even if it has real tenants; by default, the script leaves such a cell
-                      alone, and measures a temporary cell with the same caps, TLS and plans
+                      alone, and measures a scratch (temporary) cell with the same caps, TLS and plans
 
 Every point (one load test) starts with an EMPTY broker: all its messages are deleted.
   --seconds N         length of a point's load, after the ramp-up       (default $SECONDS_DEFAULT)

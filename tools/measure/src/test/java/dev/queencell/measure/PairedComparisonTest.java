@@ -70,6 +70,20 @@ class PairedComparisonTest {
   }
 
   @Test
+  void theReportSaysAtItsTopThatAScratchCellWasMeasured() throws IOException {
+    measure("PASS", "proxy");
+    for (boolean isScratch : List.of(false, true)) {
+      Files.writeString(
+          folder.resolve("paired-100.shape.txt"), "# machine\nscratch cell: " + isScratch + "\n");
+      var page = new Page("title", Instant.EPOCH, Measured.read(List.of(folder)));
+      for (var text : List.of(page.html(), page.markdown())) {
+        var top = text.substring(0, text.indexOf("PASS: every message"));
+        assertEquals(isScratch, top.contains("Measured on a scratch cell"));
+      }
+    }
+  }
+
+  @Test
   void whatMixesBothSidesIsFoldedAway() throws IOException {
     measure("PASS", "proxy");
     run("compare show");

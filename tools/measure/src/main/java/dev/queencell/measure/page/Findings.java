@@ -80,6 +80,17 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     return new Findings(failed.isEmpty() && crossed.isEmpty() ? unfailed : "fail", headline, notes);
   }
 
+  /** Says so if a scratch cell was measured in place of the operator's own. */
+  static Optional<String> scratchCell(List<Point> points) {
+    return points.stream()
+            .anyMatch(
+                point -> point.shape().at("/machine/scratch cell").asString("").equals("true"))
+        ? Optional.of(
+            "Measured on a scratch cell, because your cell has real tenants. The scratch cell has"
+                + " your cell's plans, but none of its data or settings files.")
+        : Optional.empty();
+  }
+
   /** What the sides differ in, for a report that holds nothing but comparisons. */
   private static String subject(List<Point> points, List<Comparison> comparisons) {
     if (points.stream().anyMatch(point -> sideOf(point, comparisons).isEmpty())) {

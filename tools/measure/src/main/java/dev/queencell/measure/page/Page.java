@@ -77,6 +77,7 @@ public final class Page {
             .toList());
     page.put("hasPoints", !points.isEmpty());
     page.put("title", title);
+    page.put("scratch", Findings.scratchCell(points).stream().toList());
     page.put("made", made);
     page.put("findings", findings);
     page.put("flatness", flatness(points, comparisons));

@@ -31,6 +31,13 @@ record SampledCell(CellHome home, Groups groups, Path proc) {
     return new SampledCell(CellHome.read(home), groups, Path.of("/proc"));
   }
 
+  /** Whether the cell stands in for a live one, in whose home {@code scratch.sh} has made it. */
+  boolean isScratch() {
+    var folder = home.folder().toAbsolutePath().normalize();
+    return Files.exists(folder.resolveSibling("cell.env"))
+        && folder.getFileName().toString().startsWith("scratch-");
+  }
+
   /** The control group of a unit or of the slice, below the hierarchy's root; empty without one. */
   String group(String unit) {
     return unit.equals(SLICE) ? home.cgroup() : home.cgroup(unit);

@@ -34,6 +34,7 @@ final class Shape {
     line("memory", keyed("meminfo", "MemTotal"));
     line("load average before", proc("loadavg"));
     line("neighbours before", neighbours);
+    line("scratch cell", cell.isScratch());
     caps();
     units();
     title("cell.env");

@@ -54,7 +54,7 @@ final class CapacityText {
             List.of(
                 ladder.target(),
                 Integer.toString(step.tenants()),
-                Metric.DELIVERED.text(point),
+                Metric.ARRIVED.text(point),
                 Metric.P50.text(point),
                 Metric.P99.text(point),
                 Numbers.rounded(step.worstTenantsP99Ms(), 1),

@@ -105,7 +105,7 @@ public final class PointTable {
         .formatted(
             number("offeredPerSec", 1),
             number("achievedPushPerSec", 1),
-            number("deliveredPerSec", 1),
+            number("arrivedPerSec", 1),
             number("steadySeconds", 1));
   }
 

@@ -552,7 +552,7 @@ class SummaryTest {
     var headline = PointTable.render(Point.of("r1", shedding)).lines().findFirst().orElseThrow();
     assertTrue(headline.contains("PASS  through proxy  RATE NOT HELD"), headline);
     assertTrue(headline.contains("shed 28.0%"), headline);
-    assertTrue(table.contains("offered 2000.0/s  pushed 1999.5/s  delivered 1998.0/s"), table);
+    assertTrue(table.contains("offered 2000.0/s  pushed 1999.5/s  delivered 2000.0/s"), table);
     assertTrue(table.contains("0.50 cores of 1.00  throttled 10.0% of periods"), table);
     assertTrue(table.contains("broker 100  proxy 60  state 1  pg 88  statepg 1  cell 250"), table);
     assertTrue(table.contains("p50 4.1  p90 ?  p99 20.5"), table);
