@@ -48,8 +48,9 @@ public record JobState(Stage stage, Integer attempts, long nextAttemptMicros) {
    * What a group's cursor says of a job.
    *
    * @param state null for an offloaded job, whose state only its row has
+   * @param lastError of the job's last failed attempt; null if the writer remembers none
    */
-  public record OfGroup(long groupId, String group, JobState state) {}
+  public record OfGroup(long groupId, String group, JobState state, String lastError) {}
 
   /**
    * What the writer knows of a job at one moment.

@@ -228,7 +228,7 @@ public final class WriterParts {
       new TargetOutcomes(commit, directory, dueTargets, config.targetBackoff());
   private final DeadLetterFiling deadLetters =
       new DeadLetterFiling(commit, encryption, directory, growth, reader, history, appends);
-  private final RecentErrors errors = new RecentErrors(commit, history);
+  public final RecentErrors errors = new RecentErrors(commit, history);
   final EndedLeases ended = new EndedLeases(clock, shares.budget(Part.ENDED_LEASES));
   public final Leases leases = new Leases(clock, accounting, reader);
   private final SpanLeases spanLeases =

@@ -34,8 +34,9 @@ record JobStates(JobState undelivered, Map<String, Entry> byGroup) {
    *
    * @param group null when no group reads the job
    * @param letter null unless the job is dead
+   * @param lastError null unless the job is pending, and the broker remembers why it last failed
    */
-  record Entry(String group, JobState state, Letter letter) {
+  record Entry(String group, JobState state, Letter letter, String lastError) {
     /** The fields {@code state}, {@code attempts} and {@code nextAttemptAt}. */
     Document document(Timeline timeline) {
       long nextMicros = state.nextAttemptMicros();
@@ -56,7 +57,7 @@ record JobStates(JobState undelivered, Map<String, Entry> byGroup) {
       var byGroup = withOffloaded(snapshot, rows, partition.id(), job.offset());
       if (byGroup.size() == snapshot.groups().size()) {
         for (var letter : rows.letters(partition.id(), job.offset())) {
-          byGroup.put(letter.group(), new Entry(letter.group(), JobState.DEAD, letter));
+          byGroup.put(letter.group(), new Entry(letter.group(), JobState.DEAD, letter, null));
         }
         return Optional.of(new JobStates(snapshot.undelivered(), byGroup))
             .filter(states -> snapshot.hasSegment() || states.isHeld());
@@ -83,7 +84,7 @@ record JobStates(JobState undelivered, Map<String, Entry> byGroup) {
     for (var group : snapshot.groups()) {
       var state = inRows.getOrDefault(group.groupId(), group.state());
       if (state != null) {
-        byGroup.put(group.group(), new Entry(group.group(), state, null));
+        byGroup.put(group.group(), new Entry(group.group(), state, null, group.lastError()));
       }
     }
     return byGroup;
@@ -104,6 +105,6 @@ record JobStates(JobState undelivered, Map<String, Entry> byGroup) {
     return byGroup.values().stream()
         .filter(entry -> group == null || entry.group.equals(group))
         .min(Comparator.comparing(entry -> entry.state.stage()))
-        .orElse(new Entry(null, undelivered, null));
+        .orElse(new Entry(null, undelivered, null, null));
   }
 }

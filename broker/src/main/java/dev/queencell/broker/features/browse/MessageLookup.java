@@ -55,7 +55,13 @@ record MessageLookup(
         .rows(
             "consumerGroups",
             readers.positions(),
-            group -> message.seenBy(group).putAll(states.of(group.group()).document(timeline)))
+            group -> {
+              var entry = states.of(group.group());
+              return message
+                  .seenBy(group)
+                  .putAll(entry.document(timeline))
+                  .put("lastError", entry.lastError());
+            })
         .rows(
             "deadLetters",
             states.letters(),

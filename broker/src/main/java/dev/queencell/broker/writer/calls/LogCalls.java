@@ -253,7 +253,9 @@ public record LogCalls(WriterCalls calls) {
     var groups = new ArrayList<JobState.OfGroup>();
     for (var cursor : writer.cursors.views(partition).toList()) {
       var state = cursor.status().stateAt(job.offset(), undelivered, now);
-      groups.add(new JobState.OfGroup(cursor.group.id, cursor.group.name, state));
+      var failure = writer.errors.of(cursor, job.offset());
+      var error = failure != null && failure.offset() == job.offset() ? failure.text() : null;
+      groups.add(new JobState.OfGroup(cursor.group.id, cursor.group.name, state, error));
     }
     boolean hasSegment = job.offset() >= partition.firstOffset();
     return new JobState.Snapshot(now, hasSegment, undelivered, List.copyOf(groups));

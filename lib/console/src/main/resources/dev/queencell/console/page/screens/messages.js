@@ -73,6 +73,10 @@ const GROUP_COLUMNS = [
 const failure = ({ consumerGroup, error }) => html`
   <${Strip} tone="bad" title="A dead letter of ${groupName(consumerGroup)}"><pre>${error || "No error message"}</pre><//>`;
 
+const lastFailure = ({ name, lastError }) =>
+  lastError &&
+  html`<${Strip} tone="warn" title="The last error of ${groupName(name)}"><pre>${lastError}</pre><//>`;
+
 /** The view of one message. A known `offset` finds the message however old it is. */
 export function MessageView({ partitionId, transactionId, offset }) {
   const place = route`${partitionId}/-`;
@@ -103,6 +107,7 @@ export function MessageView({ partitionId, transactionId, offset }) {
     };
     return html`
       ${deadLetters.map(failure)}
+      ${consumerGroups.map(lastFailure)}
       <${Facts} of=${facts} />
       <${MessageHeaders} of=${headers} />
       <${MessagePayload} queue=${queue} json=${data} actions=${actions} />
