@@ -239,6 +239,11 @@ public record Links(String address, boolean mails) {
     tx.change("links/end_resets", mailboxes.toList(), account.id());
   }
 
+  /** Ends the other sign-up requests of an address that has signed up. */
+  static void endSignUps(Tx tx, String email) throws SQLException {
+    tx.change("links/end_sign_ups", mailbox(email), EmailAddress.spellings(email));
+  }
+
   /** Who is shown the issuer's link; null if the link is mailed. */
   private String shownTo(Issuer issuer) {
     if (mails && !issuer.copies()) {

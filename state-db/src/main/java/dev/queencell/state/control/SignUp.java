@@ -101,6 +101,7 @@ public final class SignUp {
     tx.change("keys/set_creator", admin.id(), made.key().id());
     tx.change("sign_up/accept_terms", link.id(), made.cluster().tenantId());
     tx.change("sign_up/made", made.cluster().id(), link.id());
+    Links.endSignUps(tx, link.email());
     tx.auditUser(admin.id(), AuditSubject.of(made.cluster()), "signed_up", Json.object());
     return new Confirmed(made, admin);
   }

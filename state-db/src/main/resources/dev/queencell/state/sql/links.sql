@@ -100,6 +100,11 @@ UPDATE queen_proxy.links SET ended = true WHERE id = ?;
 -- links_mailbox
 UPDATE queen_proxy.links SET ended = true WHERE mailbox = ANY (?::text[]) AND user_id = ?;
 
+-- name: end_sign_ups
+-- links_mailbox
+UPDATE queen_proxy.links SET ended = true
+WHERE mailbox = ? AND email = ANY (?::text[]) AND kind = 'sign_up' AND NOT ended;
+
 -- name: end_of_issuer
 -- links_issuer. Takes the issuer, and a cluster or NULL for all links.
 UPDATE queen_proxy.links SET ended = true
