@@ -67,6 +67,7 @@
     <commons-codec.version>1.23.0</commons-codec.version>
     <qrcodegen.version>1.8.0</qrcodegen.version>
     <zxcvbn.version>1.9.0</zxcvbn.version>
+    <zxing.version>3.5.4</zxing.version>
     <icu4j.version>79.1</icu4j.version>
     <bucket4j.version>8.24.0</bucket4j.version>
     <caffeine.version>3.3.1</caffeine.version>
@@ -312,6 +313,11 @@
         <groupId>org.eclipse.angus</groupId>
         <artifactId>angus-mail</artifactId>
         <version>${angus-mail.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.zxing</groupId>
+        <artifactId>core</artifactId>
+        <version>${zxing.version}</version>
       </dependency>
       <dependency>
         <groupId>com.icegreen</groupId>

@@ -42,6 +42,7 @@ final class ForwardedHeaders {
               "cookie",
               // A broker might execute another method than the one that was authorised.
               "x-http-method-override",
+              Gatekeeper.ACCOUNT,
               Gatekeeper.ACT_CLUSTER,
               "x-queen-cp-token",
               "x-queen-edge-token"));

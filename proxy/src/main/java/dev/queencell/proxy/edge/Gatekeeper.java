@@ -33,6 +33,7 @@ import java.util.Optional;
  */
 public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy policy) {
   static final String ACT_CLUSTER = "x-queen-act-cluster";
+  static final String ACCOUNT = "x-queen-account";
 
   /**
    * The authenticated caller: either an API key or a user's session. The other component is null.
@@ -305,7 +306,8 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
       throw Refusals.unauthorized();
     }
     var actCluster = exchange.headers.get(ACT_CLUSTER);
-    var lookup = new SessionLookup(credential.session(), clusterId, actCluster, shared);
+    var account = exchange.headers.get(ACCOUNT);
+    var lookup = new SessionLookup(credential.session(), account, clusterId, actCluster, shared);
     var session = directory.session(lookup, mayBlock);
     if (session.refusal() != null) {
       throw session.refusal();

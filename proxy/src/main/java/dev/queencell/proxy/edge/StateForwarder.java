@@ -52,6 +52,7 @@ record StateForwarder(
           "Origin",
           "Sec-Fetch-Mode",
           PROTOCOL,
+          Gatekeeper.ACCOUNT,
           Gatekeeper.ACT_CLUSTER);
 
   private static final Set<String> RETURNED =

@@ -14,10 +14,13 @@ import java.util.UUID;
  * <p>To prevent cross-site request forgery, a cookie is only accepted where one of our own pages
  * can have sent it: not on a navigation to an API path, and not on a call from another site's page.
  * An {@code Authorization} header is always accepted, since a browser never sends it on its own.
+ *
+ * @param account the id of the account for which the request means to act
  */
 public record Caller(
     Optional<String> bearer,
     Optional<String> cookie,
+    Optional<String> account,
     Optional<UUID> hostCluster,
     boolean sharedHost,
     Optional<String> actCluster,
@@ -45,6 +48,7 @@ public record Caller(
         SessionCookie.token(cookieHeaders(ctx))
             .filter(value -> !value.startsWith(KEY_PREFIX))
             .filter(value -> !(navigates && isApi) && !foreign),
+        Optional.ofNullable(request.getHeader("x-queen-account")),
         Optional.ofNullable(Field.of(CLUSTER, request.getHeader(CLUSTER)).uuid()),
         "true".equals(request.getHeader("x-queen-edge-shared")),
         Optional.ofNullable(request.getHeader("x-queen-act-cluster")).map(String::strip),

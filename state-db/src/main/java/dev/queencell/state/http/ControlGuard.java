@@ -31,7 +31,8 @@ record ControlGuard(TokenGuard admin, TokenGuard edge, Sessions sessions) implem
     if (caller.key().isPresent()) {
       throw blocked();
     }
-    var person = sessions.person(caller.token(), "this request needs a signed-in session");
+    var person =
+        sessions.person(caller.token(), caller.account(), "this request needs a signed-in session");
     if (!person.operator() || person.claims().cluster().isPresent()) {
       throw blocked();
     }

@@ -176,9 +176,21 @@ public final class Sessions {
     return left.compareTo(BEARER_LIFE) < 0 ? left : BEARER_LIFE;
   }
 
-  /** The person of a token; 401 with the given text when there is no live session. */
-  public Person person(Optional<String> token, String refusal) {
-    return token.flatMap(this::personOf).orElseThrow(() -> Refusal.unauthorized(refusal));
+  /**
+   * The person of a token. A browser's tabs share one cookie, so a page names the account that it
+   * shows, and must not act for one that another tab has signed in since.
+   *
+   * @param account the id of the account that the request names; empty accepts any
+   * @throws HttpProblem 401 with the given text when there is no live session, 403 {@code
+   *     account_changed} for the session of another account
+   */
+  public Person person(Optional<String> token, Optional<String> account, String refusal) {
+    var person = token.flatMap(this::personOf).orElseThrow(() -> Refusal.unauthorized(refusal));
+    if (account.isPresent() && !account.get().equalsIgnoreCase(person.id().toString())) {
+      throw new HttpProblem(
+          403, "another account has signed in; nothing was changed", "account_changed");
+    }
+    return person;
   }
 
   /**

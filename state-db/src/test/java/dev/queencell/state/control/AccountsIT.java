@@ -43,7 +43,7 @@ class AccountsIT extends FrontFixture {
     var third = "{\"email\": \"ann@acme.test\", \"password\": \"a third password\"}";
     state.withLedger(transactions -> {
       var sessions = sessions(transactions);
-      var underWay = sessions.person(Optional.of(fresh), "not signed in");
+      var underWay = sessions.person(Optional.of(fresh), Optional.empty(), "not signed in");
       assertEquals("true", state.client().put("/api/cp/users/password", third).text("changed"));
       var refusal = assertThrows(HttpProblem.class, () -> sessions.account(underWay));
       assertEquals(401, refusal.status(), "also amid a request");

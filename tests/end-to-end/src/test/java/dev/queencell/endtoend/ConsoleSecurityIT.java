@@ -3,23 +3,34 @@ package dev.queencell.endtoend;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static dev.queencell.endtoend.ConsoleSelfServiceIT.linkIn;
 import static dev.queencell.endtoend.ConsoleSelfServiceIT.mail;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.google.zxing.BinaryBitmap;
+import com.google.zxing.RGBLuminanceSource;
+import com.google.zxing.ReaderException;
+import com.google.zxing.common.HybridBinarizer;
+import com.google.zxing.qrcode.QRCodeReader;
 import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.ServerSetup;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
+import com.microsoft.playwright.options.AriaRole;
+import dev.queencell.platform.Json;
 import dev.queencell.state.session.SecondFactors;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
+import javax.imageio.ImageIO;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests in the web console a user with two tenants and a second factor, and removing an admin who
- * saw another user's account link.
+ * Tests in the web console a user with two tenants and a second factor, two accounts in one
+ * browser, and removing an admin who saw another user's account link.
  */
 class ConsoleSecurityIT extends ConsoleFixture {
   private static final String PERSON = "uta@größe.example";
@@ -112,6 +123,59 @@ class ConsoleSecurityIT extends ConsoleFixture {
     sees("needs a reset link");
   }
 
+  @Test
+  void aPageDoesNotActForTheAccountThatAnotherTabHasSignedIn() {
+    var invited = "second@%s.example".formatted(cluster.slug());
+    var link =
+        cluster
+            .post("/api/console/members/invitations", Map.of("email", invited, "role", "viewer"))
+            .get("link")
+            .asString();
+    open(VIEWER, "queues");
+    sees("No queues yet");
+    // A poll would notice the other account before the click does.
+    page.route("**/api/**", _ -> {});
+    press("Delete account");
+    sees("The account " + VIEWER);
+    field("Your password").fill(ConsoleCell.PASSWORD);
+
+    var first = page;
+    page = first.context().newPage();
+    page.navigate(cell.processes.proxyUrl() + link);
+    field("New password").fill(ConsoleCell.PASSWORD);
+    press("Join");
+    assertThat(page.locator("aside footer")).containsText(invited);
+    page = first;
+    expectRefusal(403);
+    var refusal = page.waitForResponse("**/auth/leave", () -> press("Delete permanently"));
+    assertEquals(403, refusal.status());
+    page.unrouteAll();
+    sees("Another tab has signed in to a different account");
+    page.reload();
+    assertThat(page.locator("aside footer")).containsText(invited);
+  }
+
+  @Test
+  void everyKindOfRouteRefusesTheSessionOfAnAccountThatTheCallDoesNotName() {
+    var operator = cluster.as(OPERATOR);
+    for (var call :
+        List.of(
+            List.of("/api/v1/configure", "{'queue':'orders'}"),
+            List.of("/api/console/keys", "{'name':'k','scopes':['read']}"),
+            List.of("/api/cp/tenants", "{'slug':'acme'}"))) {
+      var body = Json.mapper().readTree(call.getLast().replace('\'', '"'));
+      var refused = operator.with("x-queen-account", idOf(ADMIN)).post(call.getFirst(), body);
+      assertEquals("account_changed", refused.expect(403).json().get("code").asString());
+      operator.with("x-queen-account", idOf(OPERATOR)).post(call.getFirst(), body).ok();
+      operator.post(call.getFirst(), body).ok();
+    }
+  }
+
+  private String idOf(String email) {
+    var me = cell.proxy.with("Cookie", "queen_session=" + cell.session(email)).get("/auth/me");
+    return me.ok().at("/user/id").asString();
+  }
+
   /** Other tests sign these people in, and may begin in this cluster. */
   @AfterEach
   void restoreRoles() {
@@ -139,16 +203,19 @@ class ConsoleSecurityIT extends ConsoleFixture {
   }
 
   /** Returns the secret, and ends at the recovery codes. */
-  private String addSecondFactor() {
+  private String addSecondFactor() throws IOException, ReaderException {
     press("Security");
     press("Add a second factor");
     field("Your password").fill(ConsoleCell.PASSWORD);
     look("second-factor-add");
-    var begun = page.waitForResponse("**/auth/second-factor", () -> press("Continue")).text();
-    assertTrue(begun.contains("?issuer=" + page.evaluate("location.hostname") + "&"), begun);
+    press("Continue");
     sees("Scan the QR code");
     look("second-factor-setup");
     var secret = front().locator("pre").textContent();
+    assertEquals(
+        "otpauth://totp/%1$s:uta%%40gr%%C3%%B6%%C3%%9Fe.example?issuer=%1$s&secret=%2$s"
+            .formatted(page.evaluate("location.hostname"), secret),
+        scan(named(AriaRole.IMG, "QR code of the setup key").screenshot()));
     field("Authentication code").fill(SecondFactors.timeCode(secret, Instant.now()));
     // A poll with the old cookie is refused before the new cookie arrives.
     page.route(
@@ -167,6 +234,16 @@ class ConsoleSecurityIT extends ConsoleFixture {
     sees("Save these recovery codes");
     look("recovery-codes");
     return secret;
+  }
+
+  /** The text of the QR code in a picture, as a phone's camera reads it. */
+  private static String scan(byte[] png) throws IOException, ReaderException {
+    var image = ImageIO.read(new ByteArrayInputStream(png));
+    int width = image.getWidth();
+    int height = image.getHeight();
+    var pixels =
+        new RGBLuminanceSource(width, height, image.getRGB(0, 0, width, height, null, 0, width));
+    return new QRCodeReader().decode(new BinaryBitmap(new HybridBinarizer(pixels))).getText();
   }
 
   private void signIn(String secret) {

@@ -32,6 +32,7 @@ import { ClusterNotices } from "./parts/cluster-notices.js";
 import { Leave, LeaveCluster } from "./parts/leave.js";
 import { NoAccess } from "./parts/no-access.js";
 import { ChangePassword } from "./parts/password.js";
+import { ProcessOutage } from "./parts/processes.js";
 import { RehearsalNotice } from "./parts/rehearsal.js";
 import { Security } from "./parts/security.js";
 import { SCREENS } from "./screens.js";
@@ -149,7 +150,11 @@ async function enter() {
     await openSession(query.cluster);
   } catch (error) {
     const again = html`<button onClick=${enter}>Try again</button>`;
-    return show(html`<main><${Strip} tone="bad" actions=${again}>${error.message}<//></main>`);
+    // Nobody's role is known now, but only operators open the screens of the cell.
+    const isOfCell = SCREENS.find((each) => each.path === path)?.section === "Cell";
+    return show(
+      html`<main>${isOfCell && html`<${ProcessOutage} error=${error} />`}<${Strip} tone="bad" actions=${again}>${error.message}<//></main>`,
+    );
   }
   // An operator who asks for no cluster begins with all of them.
   const screen = !path && !query.cluster && session.hasAllClusters ? "operations" : path;
@@ -163,6 +168,13 @@ function askToSignIn() {
   show(html`<${SignIn} onDone=${enter} />`);
 }
 
+/** Another tab has signed another account in, and nothing on this page holds for that one. */
+function reloadForOtherAccount() {
+  sessionStorage.notice =
+    "Another tab has signed in to a different account. This page now shows that account.";
+  location.reload();
+}
+
 function navigate() {
   closeDialog();
   const sameCluster = (address().query.cluster ?? null) === (session.cluster ?? null);
@@ -173,5 +185,8 @@ function navigate() {
 addEventListener("click", followLink);
 addEventListener("popstate", navigate);
 addEventListener("signed-out", askToSignIn);
+addEventListener("account-changed", reloadForOtherAccount, { once: true });
 keepFocus();
-enter();
+await enter();
+if (sessionStorage.notice) notify(sessionStorage.notice);
+delete sessionStorage.notice;

@@ -298,7 +298,8 @@ public record ConsoleRoutes(
 
   private Sessions.Person person(Field body) {
     var token = Optional.ofNullable(body.optional("token").anyText());
-    return sessions.person(token, "the session is unknown, ended or expired");
+    var account = Optional.ofNullable(body.optional("account").anyText());
+    return sessions.person(token, account, "the session is unknown, ended or expired");
   }
 
   public Visit enter(Context ctx, boolean adminOnly) {
@@ -327,7 +328,8 @@ public record ConsoleRoutes(
     if (caller.key().isPresent()) {
       throw refuseKey(caller, caller.key().get());
     }
-    var person = sessions.person(caller.token(), "this request needs a signed-in session");
+    var person =
+        sessions.person(caller.token(), caller.account(), "this request needs a signed-in session");
     var act = caller.sharedHost() ? caller.actCluster() : Optional.<String>empty();
     var acting = sessions.act(person, caller.hostCluster(), act, caller.sharedHost());
     var cluster = transactions.read(tx -> EdgeViews.clusterById(tx, acting.clusterId()));

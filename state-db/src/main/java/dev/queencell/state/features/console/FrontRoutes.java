@@ -125,14 +125,14 @@ public record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
 
   private Object logout(Context ctx) {
     var caller = Caller.of(ctx);
-    sessions.end(person(caller.token()));
+    sessions.end(person(caller, caller.token()));
     setCookie(ctx, caller, "", 0);
     return JsonResponses.ok();
   }
 
   private Object changePassword(Context ctx) throws InterruptedException {
     var caller = Caller.of(ctx);
-    var person = person(caller.token());
+    var person = person(caller, caller.token());
     var body = Field.body(ctx);
     var present = body.required("password").anyText();
     var wanted = body.required("new_password").anyText();
@@ -144,7 +144,7 @@ public record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
   /** Returns the session's user to a page. Accepts only the cookie. */
   private Object me(Context ctx) {
     var caller = Caller.of(ctx);
-    var person = person(caller.cookie());
+    var person = person(caller, caller.cookie());
     var account = person.account();
     int rows =
         Field.query(ctx, "operator_clusters")
@@ -168,7 +168,7 @@ public record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
 
   private Object bearer(Context ctx) {
     var caller = Caller.of(ctx);
-    var person = person(caller.cookie());
+    var person = person(caller, caller.cookie());
     var cluster = caller.sharedHost() ? Optional.<UUID>empty() : caller.hostCluster();
     ctx.header("Cache-Control", "no-store");
     return Json.object()
@@ -232,7 +232,7 @@ public record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     return cookie == SessionCookie.PREFIXED || caller.https() ? header + "; Secure" : header;
   }
 
-  Sessions.Person person(Optional<String> token) {
-    return sessions.person(token, "not signed in, or the session has expired");
+  Sessions.Person person(Caller caller, Optional<String> token) {
+    return sessions.person(token, caller.account(), "not signed in, or the session has expired");
   }
 }

@@ -100,7 +100,8 @@ public record SecurityRoutes(TransactionRunner transactions, Sessions sessions, 
 
   private Sessions.Person person(Context ctx) {
     ctx.header("Cache-Control", "no-store");
-    return front.person(Caller.of(ctx).token());
+    var caller = Caller.of(ctx);
+    return front.person(caller, caller.token());
   }
 
   private Account reauthenticate(Context ctx) throws InterruptedException {

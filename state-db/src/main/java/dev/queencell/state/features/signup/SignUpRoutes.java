@@ -122,7 +122,9 @@ public record SignUpRoutes(
 
   private Object leave(Context ctx) throws InterruptedException {
     var caller = Caller.of(ctx);
-    var person = sessions.person(caller.token(), "not signed in, or the session has expired");
+    var person =
+        sessions.person(
+            caller.token(), caller.account(), "not signed in, or the session has expired");
     var body = Field.body(ctx);
     var tenant = body.optional("close_tenant").slug();
     if (tenant != null && !sessions.belongsTo(person, tenant)) {

@@ -48,6 +48,7 @@ export async function call(method, path, { query, body, exact, headers } = {}) {
   if (response.status === 401 && path.startsWith("/api/") && began > renewedAt)
     dispatchEvent(new Event("signed-out"));
   const { code, reason, field } = answer;
+  if (code === "account_changed") dispatchEvent(new Event("account-changed"));
   const message =
     answer.detail ??
     answer.error ??

@@ -81,6 +81,7 @@ async function openAtProxy(wanted) {
   Object.assign(session, { email: user.email, operator, clusters, cluster, role, rights });
   session.hasAllClusters = operator && !host_cluster;
   session.signedIn = true;
+  identity["x-queen-account"] = user.id;
   if (cluster && role) identity["x-queen-act-cluster"] = localStorage.cluster = cluster;
 }
 

@@ -2,6 +2,7 @@
 import {
   Badge,
   POLL_MS,
+  Strip,
   Table,
   bytes,
   duration,
@@ -49,6 +50,18 @@ function healthFrom(error) {
   if (error?.reason !== "database_unreachable") return {};
   const statepg = { well: false, detail: "not running, or unreachable" };
   return { statepg, state: { well: true }, proxy: { well: true } };
+}
+
+/**
+ * Names the process whose outage has failed a call. Without it, no table of processes can be read.
+ * @param {{ error?: Failure }} load
+ */
+export function ProcessOutage({ error }) {
+  const [name, health] = Object.entries(healthFrom(error)).find(([, { well }]) => !well) ?? [];
+  return (
+    health &&
+    html`<${Strip} tone="bad" title="The process ${name} is ${health.detail}">To see why, run <code>vm-cell.sh status</code>.<//>`
+  );
 }
 
 async function loadMachine() {
