@@ -40,6 +40,7 @@ class ConsoleAccountIT extends ConsoleFixture {
     assertThat(named(AriaRole.GROUP, "Queues")).containsText("1 of 20");
     assertThat(row("Pushes").locator("[data-title=Messages]")).hasText("4");
     sees("Messages per month: 4 of 5");
+    sees("Saving a timer counts as a message");
     look("usage");
     var docs = page.context().waitForPage(() -> follow("API reference"));
     assertThat(docs.locator("#routes")).containsText("/api/v1/push");

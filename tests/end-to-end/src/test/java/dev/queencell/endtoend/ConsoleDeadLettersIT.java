@@ -99,6 +99,11 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     press("Replay 4");
     sees("Other groups have dead letters in mails: audit");
     sees("also processes them again. It keeps");
+    sees("only of the group workers");
+    press("Cancel");
+    press("Delete all matching");
+    sees("All causes, only of the group workers");
+    look("delete-of-group");
   }
 
   @Test

@@ -124,8 +124,11 @@ class ConsoleFormsIT extends ConsoleFixture {
     expectRefusal(400);
     cluster.configure("orders", Map.of("retentionEnabled", true, "retentionSeconds", 60));
     open(ADMIN, "queue?queue=orders&tab=settings");
+    saveOption("Lease (visibility timeout), seconds", "30");
     field("Delivery delay, seconds").fill("1.000");
     press("Save changes");
+    error();
+    assertEquals("", page.locator(".notice").textContent());
     assertThat(error()).containsText("“Delivery delay, seconds”: Enter a whole number");
     field("Delivery delay, seconds").fill("2 h");
     press("Save changes");

@@ -89,9 +89,21 @@ class ConsoleOperationsIT extends ConsoleFixture {
       cell.processes.tenants.stop();
       assertThat(row("statepg")).containsText("not running");
       assertThat(health("state")).hasText("healthy");
+      follow("Operations");
+      follow("Cell");
+      sees("The process statepg is not running");
+      look("cell-without-statepg");
+      page.reload();
+      sees("The process statepg is not running");
+      sees("vm-cell.sh status");
+      look("reloaded-without-statepg");
     } finally {
       cell.processes.tenants.start();
     }
+    Await.until(
+        "sessions work again",
+        () -> cluster.send("GET", "/api/console/overview", "").status() == 200);
+    press("Try again");
     assertThat(health("statepg")).hasText("healthy");
   }
 
@@ -189,6 +201,28 @@ class ConsoleOperationsIT extends ConsoleFixture {
     sees("The sign-up settings are saved");
     assertEquals(terms, cell.proxy.get("/auth/sign-up").ok().get("terms").asString());
     cell.control("PUT", "/sign-up", Map.of("mode", "off", "terms", ""));
+  }
+
+  @Test
+  void aSignUpEndsTheOtherRequestsOfItsAddress() {
+    var email = "twice@%s.example".formatted(cluster.slug());
+    var other = email.replace("@", "+team@");
+    cell.control("PUT", "/sign-up", Map.of("mode", "open"));
+    for (var asker : List.of(email, email, other)) {
+      cell.proxy.post("/auth/sign-up", Json.object().put("email", asker)).expect(200);
+    }
+    open(OPERATOR, "sign-ups");
+    pressIn(email, "Show sign-up link");
+    confirm("Show link");
+    var token = page.locator("dialog pre").textContent().split("#", -1)[1];
+    var body = Json.object().put("token", token).put("name", "Twice");
+    cell.proxy.post("/auth/link", body.put("password", ConsoleCell.PASSWORD)).expect(200);
+    page.reload();
+    pressIn(other, "Decline");
+    confirm("Decline request");
+    assertThat(row(other)).hasCount(0);
+    assertThat(row(email)).hasCount(0);
+    cell.control("PUT", "/sign-up", Map.of("mode", "off"));
   }
 
   /** Makes a sign-up request older by an interval, and returns the days until it expires. */

@@ -138,6 +138,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
     sees("No usage in this month");
     follow("Audit log");
     assertThat(row("free → pro")).containsText(OPERATOR);
+    assertThat(row("active → pushes blocked")).containsText(OPERATOR);
     assertThat(row("acme")).hasCount(0);
 
     press("Delete");

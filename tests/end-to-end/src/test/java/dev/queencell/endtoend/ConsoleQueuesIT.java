@@ -129,6 +129,11 @@ class ConsoleQueuesIT extends ConsoleFixture {
       cluster.ack("workers", alone, "failed", "error of job " + job.get("data"));
     }
 
+    open(VIEWER, "queue?queue=jobs&tab=messages&contains=1");
+    row("Pending").getByRole(AriaRole.BUTTON).click();
+    assertThat(front().locator(".strip")).hasText("The last error of workerserror of job 1");
+    look("retrying-job");
+
     for (int job = 0; job < 3; job++) {
       open(ADMIN, "group?queue=jobs&group=workers");
       var own = "error of job " + job;
@@ -141,6 +146,18 @@ class ConsoleQueuesIT extends ConsoleFixture {
     press("Reset offsets");
     field("Reset offset to").selectOption("start");
     sees("Expired messages are skipped");
+  }
+
+  @Test
+  void popsArePausedAfterPushes() {
+    cluster.configure("orders", Map.of("paused", Map.of("pushes", true)));
+    open(ADMIN, "queue?queue=orders");
+    press("Pause");
+    assertThat(field("Pause pushes")).isChecked();
+    look("pause-other-half");
+    confirm("Pause selected operations");
+    sees("This queue's pushes and pops are paused");
+    assertThat(button("Pause")).hasCount(0);
   }
 
   @Test
@@ -253,7 +270,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     press("Resume");
     sees("work again");
     press("Resume pushes and pops");
-    assertThat(button("Pause")).isFocused();
+    assertThat(button("Resume")).hasCount(0);
     assertEquals(3, cluster.pop(path, "workers").size());
 
     row("asia").getByText("Purge").click();

@@ -74,13 +74,16 @@ class ConsoleStateIT extends ConsoleFixture {
     confirm("Delete");
     assertThat(row("cart/")).hasCount(1);
 
-    var last = Map.of("op", "put", "ns", "visits", "key", "last", "value", 1, "forever", true);
-    cluster.post("/api/v1/kv", Map.of("operations", List.of(last)));
-    page.reload();
-    field("Namespace").selectOption("visits");
-    pressIn("last", "Delete");
+    var twin = Map.of("op", "put", "ns", "archive", "key", "cart/2", "value", 1, "forever", true);
+    cluster.post("/api/v1/kv", Map.of("operations", List.of(twin)));
+    open(ADMIN, "key-values");
+    pressIn("cart/2", "Delete");
     confirm("Delete");
-    assertThat(field("Namespace")).hasValue("shop");
+    sees("The namespace archive is empty");
+    page.reload();
+    sees("The namespace archive is empty");
+    look("empty-namespace");
+    field("Namespace").selectOption("shop");
     assertThat(row("cart/2")).isVisible();
   }
 
@@ -155,11 +158,13 @@ class ConsoleStateIT extends ConsoleFixture {
     press("Save schedule");
     press("Create the queue");
     refuses("Cron expression", "cron '0 0 30 2 *' never matches");
+    assertEquals(0, cluster.get("/api/v1/resources/queues").get("queues").size());
     field("Partition").fill("eu");
     field("Headers").fill("{\"type\":\"report\"}");
     field("Cron expression").fill("0 12 29 2 *");
     look("new-schedule");
-    confirm("Save schedule");
+    press("Save schedule");
+    confirm("Create the queue");
     assertEquals(0, cluster.count("reports", "total"));
     assertThat(row("leap day").locator("[data-title=Schedule]"))
         .hasText("0 12 29 2 * Europe/Berlin");

@@ -14,6 +14,9 @@ export const closeDialog = () => overlays.setDialog(null);
 /** Says for a moment what an action did. */
 export const notify = (text) => overlays.setNotice({ text });
 
+// The notice of an earlier action must not read as the outcome of this one.
+addEventListener("submit", () => overlays.setNotice(null), { capture: true });
+
 export function Overlays() {
   const [open, setDialog] = useState(null);
   const [notice, setNotice] = useState(null);

@@ -1,7 +1,19 @@
 // @ts-nocheck
 // The audit trail in words.
-import { Loaded, Pager, Table, When, clusterName, cut, get, html, useLoad } from "../kit.js";
+import {
+  Loaded,
+  Pager,
+  Table,
+  When,
+  clusterName,
+  cut,
+  dateTime,
+  get,
+  html,
+  useLoad,
+} from "../kit.js";
 import { TERMS, termText, termTitle } from "./plan.js";
+import { statusName } from "./tenant-dialogs.js";
 
 const ACTORS = {
   api_key: "an API key",
@@ -76,6 +88,7 @@ function overrideChanges({ overrides, former }) {
 
 function detail([name, value]) {
   if (value == null || name === "new_key" || name === "name") return [];
+  if (/_at$|^since$/.test(name)) return `${words(name)}: ${dateTime(value)}`;
   if (name === "body") return bodyText(value);
   return name === "overrides" ? text(value) : field([name, value]);
 }
@@ -83,6 +96,7 @@ function detail([name, value]) {
 function details({ action, meta }) {
   if (action === "tenant_bootstrapped") return "";
   if (action === "limit_overrides_set" && meta.former) return overrideChanges(meta);
+  if (action.endsWith("_status_set")) return [meta.from, meta.to].map(statusName).join(" → ");
   if (meta.from && meta.to) return `${text(meta.from)} → ${text(meta.to)}`;
   const fields = Object.entries(action === "plan_changed" ? planChanges(meta) : meta);
   // A new plan has no former values.

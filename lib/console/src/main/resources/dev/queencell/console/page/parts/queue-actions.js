@@ -32,7 +32,8 @@ export async function loadOptions(queue) {
   return (await get(route`/api/v1/resources/queues/${queue}`, { partitionLimit: 1 })).options;
 }
 
-export function Pause({ queue, backlogAge }) {
+/** A half that is `paused` already stays so. */
+export function Pause({ queue, paused: shown, backlogAge }) {
   const options = useLoad(() => loadOptions(queue));
   async function pause(chosen) {
     if (!chosen.pops && !chosen.pushes) throw new Error("Select pops, pushes or both.");
@@ -43,10 +44,10 @@ export function Pause({ queue, backlogAge }) {
   }
   return html`
     <${Dialog} title="Pause ${queue}" action="Pause selected operations" onSubmit=${pause}>
-      <${Field} type="checkbox" name="pops" value=${true} label="Pause pops"
+      <${Field} type="checkbox" name="pops" value=${true} disabled=${shown?.pops} label="Pause pops"
         hint="Consumers receive no messages, and the backlog grows." />
       ${options.data && html`<${ExpiryWhilePaused} options=${options.data} backlogAge=${backlogAge} />`}
-      <${Field} type="checkbox" name="pushes" label="Pause pushes"
+      <${Field} type="checkbox" name="pushes" value=${shown?.pops || shown?.pushes} disabled=${shown?.pushes} label="Pause pushes"
         hint="Pushes fail, and their messages are not stored." />
     <//>`;
 }

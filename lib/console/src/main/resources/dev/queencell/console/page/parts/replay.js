@@ -36,8 +36,10 @@ export const causeText = (signature) =>
   signature == null ? "All causes" : signature || "No error message";
 
 /** The dead letters that a filter or a replay covers. */
-const coverText = ({ signature, errorContains }) =>
-  causeText(signature) + (errorContains ? `, with “${errorContains}” in the error` : "");
+export const coverText = ({ signature, errorContains, consumerGroup }) =>
+  causeText(signature) +
+  (errorContains ? `, with “${errorContains}” in the error` : "") +
+  (consumerGroup ? `, only of the group ${groupName(consumerGroup)}` : "");
 
 export const AllGroups = () => html`
   <${Field} type="checkbox" name="allGroups" label="Replay to all groups"

@@ -46,6 +46,8 @@ const STATUSES = {
   deleting: ["bad", "being deleted"],
 };
 
+export const statusName = (status) => STATUSES[status]?.[1] ?? status;
+
 export const Status = ({ of }) => html`<${Badge} tone=${STATUSES[of][0]}>${STATUSES[of][1]}<//>`;
 
 /** The options of a filter by status. */

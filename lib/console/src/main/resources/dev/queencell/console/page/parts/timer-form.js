@@ -99,10 +99,21 @@ const settingsOf = (timer) => [
 ];
 
 /**
+ * Returns what the notice adds. The timer is saved by now, so a refusal must not fail the form.
+ * @param {string} queue
+ */
+const createQueue = (queue) =>
+  post("/api/v1/configure", { queue, options: {} }).then(
+    () => "",
+    (error) => ` The queue was not created: ${error.message}.`,
+  );
+
+/**
  * @param {Timer} values of the form
  * @param {Timer | undefined} loaded the timer that the form edits
+ * @param {boolean} createsQueue
  */
-async function save(values, loaded) {
+async function save(values, loaded, createsQueue) {
   const { queue, timerKey } = values;
   const current = await get(timerPath(values));
   if (current.found && !loaded)
@@ -110,9 +121,10 @@ async function save(values, loaded) {
   if (!current.found && loaded) throw new Error(`${timerKey} has already fired or been cancelled.`);
   if (loaded) requireUnchanged(timerKey, settingsOf(loaded), settingsOf(current));
   const [saved] = (await post(TIMERS, bodyOf(values))).results;
+  const ofQueue = createsQueue ? await createQueue(queue) : "";
   if (!loaded) go(link("timers", { queue }));
   const warning = saved.warning ? ` Warning: ${saved.warning}.` : "";
-  return `Saved ${timerKey}, which fires at ${firingTime(saved)}.${warning}`;
+  return `Saved ${timerKey}, which fires at ${firingTime(saved)}.${warning}${ofQueue}`;
 }
 
 /**
@@ -124,13 +136,13 @@ async function save(values, loaded) {
 async function queueOfTimer(typed, form) {
   const { name: queue, isNew } = await findQueue(typed);
   const question = `There is no queue “${queue}” yet.`;
-  if (isNew && session.may("admin")) {
+  const createsQueue = isNew && session.may("admin");
+  if (createsQueue) {
     form.ask(question, "Create the queue");
-    await post("/api/v1/configure", { queue, options: {} });
   } else if (isNew && (await get(route`/api/v1/timers/${queue}`, { limit: 1 })).rows.length === 0) {
     form.ask(question, "Save anyway");
   }
-  return queue;
+  return { queue, createsQueue };
 }
 
 const UNREADABLE = html`
@@ -144,10 +156,12 @@ function TimerForm({ first, loaded }) {
   /** @type {(values: Timer, form: FormContext) => Promise<string>} */
   async function submit(values, form) {
     requireJson(values);
-    const queue = loaded?.queue ?? (await queueOfTimer(values.queue, form));
+    const { queue, createsQueue } = loaded
+      ? { queue: loaded.queue, createsQueue: false }
+      : await queueOfTimer(values.queue, form);
     // The field has no milliseconds, and can't tell the two hours apart when the clocks go back.
     const firesAt = form.changes.firesAt ?? loaded?.deliverAt ?? first.firesAt;
-    return save({ ...first, ...values, queue, firesAt }, loaded);
+    return save({ ...first, ...values, queue, firesAt }, loaded, createsQueue);
   }
   const names = html`
     <${QueueField} value=${first.queue} required />

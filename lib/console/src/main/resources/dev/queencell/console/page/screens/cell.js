@@ -32,7 +32,7 @@ import {
   useRef,
 } from "../kit.js";
 import { LastBackup, Recovery } from "../parts/backups.js";
-import { ProcessTable, THROTTLED, useMachine } from "../parts/processes.js";
+import { ProcessOutage, ProcessTable, THROTTLED, useMachine } from "../parts/processes.js";
 import { Pauses, Switches, loadSwitches } from "../parts/switches.js";
 import { TargetsOff } from "../parts/targets-off.js";
 
@@ -221,6 +221,7 @@ export default function Cell({ query }) {
   const load = useLoad(() => (session.atBroker ? {} : get("/api/cp/cells")), [], SLOW_POLL_MS);
   return html`
     <${Screen} title="Cell" about="The whole cell (this installation), across all tenants." actions=${html`<${Refresh} />`}>
+      <${ProcessOutage} error=${load.error} />
       ${
         session.atBroker
           ? html`<${Broker} base="/api/v1"><${Strip}>To see the cell's metrics for the last hour, open the console at the proxy's URL.<//><//>`

@@ -33,7 +33,7 @@ import { DeadLetter } from "../parts/dead-letter.js";
 import { Export } from "../parts/export.js";
 import { preview, useIsSqs } from "../parts/payload.js";
 import { Destroy } from "../parts/queue-actions.js";
-import { ReplayAll, Replays, causeText } from "../parts/replay.js";
+import { ReplayAll, Replays, causeText, coverText } from "../parts/replay.js";
 import { groupName } from "../parts/standing.js";
 import { SqsDeadLetters } from "./sqs-dead-letters.js";
 
@@ -50,8 +50,9 @@ function DeleteAll({ filter, n }) {
   const remove = async () =>
     `Deleted ${some((await del("/api/v1/dlq", filter)).deleted, "dead letter")}.`;
   return html`
-    <${Destroy} title="Delete ${some(n, "dead letter")}" action="Delete" queue=${filter.queue} onSubmit=${remove}>
-      The dead letters of “${causeText(filter.signature)}” are deleted, including any that arrived after this page was loaded.
+    <${Destroy} title="Delete ${some(n, "dead letter")}" action="Delete" queue=${filter.queue} onSubmit=${remove}
+      fields=${html`<pre class="code">${coverText(filter)}</pre>`}>
+      The following dead letters are deleted, including any that arrived after this page was loaded.
     <//>`;
 }
 
@@ -137,7 +138,7 @@ function Letters({ filter, n, query }) {
     <${Table} label="Dead letters" columns=${columns} rows=${messages} />
     <${Pager} query=${query} next=${(errorContains ? messages.length === PAGE : offset + messages.length < n) && { offset: offset + messages.length }} />`;
   return html`
-    <${Section} title=${causeText(filter.signature)} actions=${actions}
+    <${Section} title=${coverText(filter)} actions=${actions}
       about="${errorContains ? "Matching dead letters" : some(n, "dead letter")}, newest first.">
       <${Filters} action="Search"><${Field} label="Error contains" name="error" value=${errorContains} maxlength="256" /><//>
       <${Loaded} from=${page}>${show}<//>

@@ -16,6 +16,7 @@ import {
   session,
   setQuery,
   some,
+  useEffect,
   useLoad,
   useState,
   valuesOf,
@@ -54,8 +55,12 @@ function Entries({ namespaces, namespace }) {
     setRange({ ...valuesOf(event.currentTarget), cursors: [] });
     refresh();
   }
+  // The API lists a namespace only while it has pairs.
+  const isListed = namespaces.some((each) => each.namespace === namespace);
+  const choices = isListed ? namespaces : [{ namespace, keys: 0 }, ...namespaces];
+  const empty = html`<${Empty} title=${isListed ? "No matching pairs" : `The namespace ${namespace} is empty`} />`;
   const show = ({ rows, truncated, nextAfter }) => html`
-    <${Table} label="Key-value pairs" columns=${columns()} rows=${rows.map((row) => ({ ...row, ns: namespace }))} id=${(row) => row.key} />
+    <${Table} label="Key-value pairs" columns=${columns()} rows=${rows.map((row) => ({ ...row, ns: namespace }))} id=${(row) => row.key} empty=${empty} />
     <div class="actions">
       ${cursors.length > 0 && html`<button onClick=${() => turn(cursors.slice(0, -1))}>Previous page</button>`}
       ${truncated && html`<button onClick=${() => turn([...cursors, nextAfter])}>Next page</button>`}
@@ -63,23 +68,26 @@ function Entries({ namespaces, namespace }) {
   return html`
     <form class="filters" onSubmit=${submit}>
       <${Field} label="Namespace" value=${namespace} onChange=${(event) => setQuery({ namespace: event.target.value })}
-        options=${namespaces.map((each) => [each.namespace, `${each.namespace} (${some(each.keys, "key")})`])} />
+        options=${choices.map((each) => [each.namespace, `${each.namespace} (${some(each.keys, "key")})`])} />
       <${Field} label="Key prefix" name="prefix" />
       <button>Show</button>
     </form>
     <${Loaded} from=${page}>${show}<//>`;
 }
 
-export default function KeyValues({ query }) {
-  // A namespace goes with its last pair.
-  const chosen = (namespaces) =>
-    (namespaces.find(({ namespace }) => namespace === query.namespace) ?? namespaces[0]).namespace;
+export default function KeyValues({ query: { namespace } }) {
+  const loaded = useLoad(() => get("/api/v1/resources/kv/namespaces"));
+  const first = loaded.data?.namespaces[0]?.namespace;
+  useEffect(() => {
+    if (!namespace && first) setQuery({ namespace: first });
+  }, [namespace, first]);
   const show = ({ namespaces }) =>
-    namespaces.length > 0
-      ? html`<${Entries} key=${chosen(namespaces)} namespaces=${namespaces} namespace=${chosen(namespaces)} />`
-      : html`<${Empty} title="No key-value pairs yet" command=${curl("/api/v1/kv", EXAMPLE)}>The first put creates the namespace:<//>`;
+    namespace
+      ? html`<${Entries} key=${namespace} namespaces=${namespaces} namespace=${namespace} />`
+      : !first &&
+        html`<${Empty} title="No key-value pairs yet" command=${curl("/api/v1/kv", EXAMPLE)}>The first put creates the namespace:<//>`;
   return html`
     <${Screen} title="Key-value store" about="State that applications store alongside their queues.">
-      <${Loaded} from=${useLoad(() => get("/api/v1/resources/kv/namespaces"))}>${show}<//>
+      <${Loaded} from=${loaded}>${show}<//>
     <//>`;
 }

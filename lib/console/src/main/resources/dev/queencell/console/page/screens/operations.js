@@ -19,7 +19,7 @@ import {
 } from "../kit.js";
 import { LastBackup, Recovery, needsBackup } from "../parts/backups.js";
 import { FailingMail } from "../parts/failing-mail.js";
-import { THROTTLED, diskText, isDiskLow, useMachine } from "../parts/processes.js";
+import { ProcessOutage, THROTTLED, diskText, isDiskLow, useMachine } from "../parts/processes.js";
 import { SHADOW_MODE, useShadowMode } from "../parts/shadow-mode.js";
 import { Pauses, loadSwitches } from "../parts/switches.js";
 import { TargetsOff } from "../parts/targets-off.js";
@@ -71,7 +71,8 @@ function CellLine() {
         ${machine.outdated ? `The last report is ${duration(Math.round(machine.age_ms / 1000))} old.` : facts.filter(Boolean).join(" · ")}
       <//>`;
   }
-  return html`<${Loaded} from=${useMachine()}>${show}<//>`;
+  const load = useMachine();
+  return html`<${ProcessOutage} error=${load.error} /><${Loaded} from=${load}>${show}<//>`;
 }
 
 /**

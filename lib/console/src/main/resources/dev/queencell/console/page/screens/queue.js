@@ -114,7 +114,8 @@ const TABS = [
 
 function Found({ queue, queues, query, features }) {
   const of = { queue: queue.name };
-  const paused = ["pushes", "pops"].filter((half) => queue.paused?.[half]).join(" and ");
+  const halves = ["pushes", "pops"].filter((half) => queue.paused?.[half]);
+  const paused = halves.join(" and ");
   const offered = TABS.filter(({ shown }) => !shown || shown(queue, features));
   const chosen = offered.find(({ tab }) => tab === query.tab) ?? TABS[0];
   const tabs = offered.map(({ title, tab }) => ({
@@ -136,9 +137,8 @@ function Found({ queue, queues, query, features }) {
     ${
       session.may("admin") &&
       html`
-      <${Opens} class=${paused && "primary"} dialog=${paused ? Resume : Pause} of=${{ ...of, backlogAge: oldestUnread(queue.groups) }}>
-        ${paused ? "Resume" : "Pause"}
-      <//>
+      ${paused && html`<${Opens} class="primary" dialog=${Resume} of=${of}>Resume<//>`}
+      ${halves.length < 2 && html`<${Opens} dialog=${Pause} of=${{ ...of, paused: queue.paused, backlogAge: oldestUnread(queue.groups) }}>Pause<//>`}
       <${Opens} class="destroys" dialog=${Purge} of=${{ ...of, sources: queue.sources }}>Purge<//>
       <${Opens} class="destroys" dialog=${Delete} of=${{ ...of, sources: queue.sources, hasTimers: session.atBroker || features.timers }}>Delete<//>`
     }`;

@@ -30,7 +30,8 @@ import {
 const NEAR = 0.8;
 const BUSIEST = "Average over the busiest minute of the last hour";
 const MEASURES = {
-  monthly_msgs_quota: "Pushed and delivered this month",
+  monthly_msgs_quota:
+    "Pushed and delivered this month. Saving a timer counts as a message, also when you edit it, and so does each run of a schedule",
   max_retained_bytes: "Measured about once a minute",
   max_queues: "Current count",
   max_partitions_per_queue: "Highest count in any queue. Fully consumed partitions do not count",
