@@ -12,15 +12,9 @@ import java.util.UUID;
  * @param otherBytes stored beside the messages: dead letters, clients' trace events, key-value
  *     pairs, timers and stream state
  * @param holdings all stored bytes by what holds them; null without {@code queues}
- * @param wasFull its storage quota was used up at the last check
  */
 public record Inventory(
-    UUID tenant,
-    long fingerprint,
-    List<QueueRow> queues,
-    long otherBytes,
-    Holdings holdings,
-    boolean wasFull) {
+    UUID tenant, long fingerprint, List<QueueRow> queues, long otherBytes, Holdings holdings) {
   /** All bytes that count towards the storage quota. */
   public long storedBytes() {
     return otherBytes + queues.stream().mapToLong(QueueRow::retainedBytes).sum();

@@ -99,15 +99,16 @@ class StorageQuotaTest {
   }
 
   @Test
-  void pushesAreRefusedFromTheQuotaOnUntilNineTenthsOfIt() {
+  void pushesAreRefusedWhileTheLastMeasurementHasReachedTheQuota() {
     store(QUOTA - 10);
     assertNull(push("crosses the quota"));
     store(0);
     assertTrue(push("refused").contains("traces 2 GiB"));
     queue.push("direct");
-    store(-QUOTA / 20);
+    var stored = new QueueCalls(simulation.engine().calls());
+    store(QUOTA - stored.storedBytes().get(queue.tenant()));
     assertNotNull(push("refused"));
-    store(-QUOTA / 10);
+    store(-1);
     assertNull(push("accepted"));
 
     assertEquals(List.of("crosses the quota", "direct", "accepted"), texts(queue.pop(9)));
@@ -169,10 +170,10 @@ class StorageQuotaTest {
     store(1);
     assertDoesNotThrow(check, "this request only starts the measurement");
     assertThrows(HttpProblem.class, check);
-    store(-QUOTA / 20);
+    store(0);
     assertThrows(HttpProblem.class, check);
     assertThrows(HttpProblem.class, check, "by the same measurement");
-    store(-QUOTA / 10);
+    store(-1);
     assertDoesNotThrow(check);
   }
 

@@ -189,12 +189,12 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
     var ids = List.copyOf(changedIds);
     ids.forEach(changedIds::remove);
     readAhead(
-        ids.stream()
-            .flatMap(this::held)
-            .filter(one ->
-                BrokerInventory.isBlocked(one) != wasBlocked(one.id()) || one.isStorageFull())
-            // A cursor shows that the broker offers the call.
-            .filter(one -> cursors.containsKey(Cell.of(one))));
+        ids.stream().flatMap(this::held).filter(one -> one.isStorageFull() || hasUnsentBlock(one)));
+  }
+
+  private boolean hasUnsentBlock(ClusterView cluster) {
+    return BrokerInventory.isBlocked(cluster) != wasBlocked(cluster.id())
+        && cursors.containsKey(Cell.of(cluster)); // A cursor shows that the broker offers the call.
   }
 
   /** Reads the clusters in use that are known to be full, or have just been refused for that. */

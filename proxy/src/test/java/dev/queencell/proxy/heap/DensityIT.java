@@ -163,6 +163,29 @@ class DensityIT {
   }
 
   @Test
+  void aQuotaJustAboveTheUseEndsAnIdleClustersBlockAtAProxyThatHasHadNoRound() throws Exception {
+    provision("raised", 1);
+    proxy = bench.proxy(QUICK);
+    assertEquals(201, push("raised1", "q", "p"));
+    sql("UPDATE plans SET max_retained_bytes = 1 WHERE code = 'raised'");
+    var own =
+        " FROM queen_proxy.storage_states s, queen_proxy.clusters c"
+            + " WHERE c.id = s.cluster_id AND c.slug = 'raised1'";
+    var full = "SELECT count(*)" + own + " AND over_quota";
+    Await.until("it is full", DEADLINE, () -> bench.number(full) == 1);
+    bench.closeProxies();
+    proxy = bench.proxy(Map.of("QUEEN_PROXY_RECONCILE_MS", "3600000"));
+    Await.until("it follows the feed", DEADLINE, () -> metric("change_feed_connected") == 1);
+
+    sql(
+        "UPDATE clusters SET limit_overrides = '{\"max_retained_bytes\": %d}' WHERE slug = 'raised1'"
+            .formatted(bench.number("SELECT retained_bytes" + own) + 1));
+
+    Await.until("the block ends", DEADLINE, () -> bench.number(full) == 0);
+    assertEquals(201, push("raised1", "q", "p"));
+  }
+
+  @Test
   void firstPushesThatComeTogetherMeetExactCaps() throws Exception {
     int tenants = 40;
     provision("cap", tenants);

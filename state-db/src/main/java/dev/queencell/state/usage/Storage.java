@@ -107,13 +107,23 @@ public final class Storage {
     var bytes =
         Json.object().put("retained_bytes", measuredBytes).put("max_retained_bytes", capBytes);
     if (over != known.overQuota()) {
-      var action = over ? "storage_quota_blocked" : "storage_quota_released";
-      tx.auditSystem(AuditSubject.of(known), action, bytes);
+      audit(tx, known, over, bytes);
       tx.clusterChanged(known);
     }
     if (measuredBytes > 0
         && MonthlyQuota.of(measuredBytes, capBytes, warnPercent) != MonthlyQuota.NONE) {
       announce(tx, known, over, bytes);
+    }
+  }
+
+  /**
+   * Audits nothing for a day after a block's end: a cluster at its quota crosses it all the time.
+   */
+  private static void audit(Mutation tx, Known cluster, boolean over, ObjectNode bytes)
+      throws SQLException {
+    if (tx.one("storage/release_of_day", UUID.class, cluster.id()).isEmpty()) {
+      var action = over ? "storage_quota_blocked" : "storage_quota_released";
+      tx.auditSystem(AuditSubject.of(cluster), action, bytes);
     }
   }
 

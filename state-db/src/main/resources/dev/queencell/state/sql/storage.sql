@@ -76,6 +76,12 @@ WHERE l.cap IS NOT NULL
 ORDER BY ratio DESC, c.slug
 LIMIT ?1;
 
+-- name: release_of_day
+-- A day's range of operations_cluster.
+SELECT id FROM queen_proxy.operations
+WHERE cluster_id = (SELECT ?::uuid) AND at > now() - interval '24 hours' AND action = 'storage_quota_released'
+LIMIT 1;
+
 -- name: announce
 -- usage_months_pkey. Changes a row only when the level is the month's highest so far, and the cluster is not muted.
 INSERT INTO queen_proxy.usage_months AS m (cluster_id, month, storage_announced)

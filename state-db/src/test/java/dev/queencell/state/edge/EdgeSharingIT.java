@@ -63,6 +63,29 @@ class EdgeSharingIT {
   }
 
   @Test
+  void aClusterThatHoversAtItsQuotaIsAuditedOnceADayAndGetsOneNotice() throws Exception {
+    var cluster = state.tenant("acme");
+    state.override(cluster, "{\"max_retained_bytes\": 1000}");
+    state.execute(
+        """
+        INSERT INTO queen_proxy.operations (at, cluster_id, actor, action)
+        VALUES (now() - interval '25 hours', '%s', 'system', 'storage_quota_released')\
+        """
+            .formatted(cluster));
+
+    for (int i = 0; i < 5; i++) {
+      assertTrue(storage(cluster, 1000, true));
+      assertFalse(storage(cluster, 999, false));
+    }
+
+    var audited = "SELECT count(*) FROM queen_proxy.operations WHERE action = 'storage_quota_%s'";
+    assertEquals(1, state.count(audited.formatted("blocked")));
+    assertEquals(2, state.count(audited.formatted("released")), "yesterday's and today's");
+    assertEquals(
+        1, state.count("SELECT count(*) FROM queen_proxy.outbox WHERE kind ~ 'storage_quota'"));
+  }
+
+  @Test
   void anInventoryReplacesTheQueuesThatAreKnown() throws SQLException {
     var cluster = state.tenant("acme");
     var other = state.tenant("other");

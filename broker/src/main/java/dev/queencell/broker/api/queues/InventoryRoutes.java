@@ -10,7 +10,6 @@ import dev.queencell.broker.api.http.Refusals;
 import dev.queencell.broker.api.http.Tenancy;
 import dev.queencell.broker.api.http.Uuids;
 import dev.queencell.broker.engine.Inventory;
-import dev.queencell.broker.engine.rule.StorageRule;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
@@ -93,10 +92,7 @@ public final class InventoryRoutes {
         : document
             .put("queues", inventory.queues())
             .put("otherBytes", inventory.otherBytes())
-            .put(
-                "full",
-                quotaBytes != null
-                    && StorageRule.isFull(inventory.storedBytes(), quotaBytes, inventory.wasFull()))
+            .put("full", quotaBytes != null && inventory.storedBytes() >= quotaBytes)
             .put("holdings", inventory.holdings().toJson())
             .putUnlessNull("scheduledRuns", runs == null ? null : runs.toJson());
   }

@@ -77,7 +77,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
       var summary = tenants.summary(tenant);
       boolean isUnloaded = summary != null;
       if (isUnloaded || tenants.isMoving(tenant)) {
-        listed.add(new Inventory(tenant, fingerprint(tenant), null, 0, null, false));
+        listed.add(new Inventory(tenant, fingerprint(tenant), null, 0, null));
         rows += isUnloaded ? summary.queues() : 0;
       } else {
         listed.add(inventory(tenant, fingerprint(tenant), sizes(tenant)));
@@ -100,12 +100,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
   private Inventory inventory(UUID tenant, long fingerprint, List<Size> sizes) {
     var rows = sizes.stream().map(Size::row).toList();
     return new Inventory(
-        tenant,
-        fingerprint,
-        rows,
-        bytesBesideQueues(tenant),
-        holdings(tenant, sizes),
-        tenants.wasFull(tenant));
+        tenant, fingerprint, rows, bytesBesideQueues(tenant), holdings(tenant, sizes));
   }
 
   /** The tenant must be loaded. */
@@ -158,7 +153,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
     long ofQueues =
         (summary == null ? 0 : summary.fingerprint()) + fingerprintOf(directory.queuesOf(tenant));
     long ofOthers = bytesBesideQueues(tenant) * MIX + entries.schedulesVersion(tenant);
-    return ofOthers * MIX + ofQueues + (tenants.wasFull(tenant) ? 1 : 0);
+    return ofOthers * MIX + ofQueues;
   }
 
   /** Some queues' part of a fingerprint: a sum, so that they can be unloaded in steps. */

@@ -4,7 +4,6 @@ import dev.queencell.api.plan.Holdings;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TenantLimits;
-import dev.queencell.broker.engine.rule.StorageRule;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.HttpProblem;
 import java.util.HashMap;
@@ -17,12 +16,11 @@ import java.util.function.ToLongFunction;
 /**
  * Enforces a tenant's storage quota on requests, on the runs of schedules, and on the copies that
  * the broker itself makes of stored messages. It measures a tenant's stored bytes at most once a
- * second.
+ * second, and the tenant is <em>full</em> while the last measurement has reached the quota.
  *
- * <p>Consuming goes on while a tenant is {@linkplain StorageRule full}, so messages may still
- * become dead letters until the tenant exceeds its quota by a margin: the quota once more, within
- * bounds. Workers may use the first half of that margin to store the results of the jobs that they
- * complete.
+ * <p>Consuming goes on while a tenant is full, so messages may still become dead letters until the
+ * tenant exceeds its quota by a margin: the quota once more, within bounds. Workers may use the
+ * first half of that margin to store the results of the jobs that they complete.
  *
  * <p>A method with {@link QueueCaps} uses the quota that came with the request; the others use the
  * tenant's stored limits.
@@ -114,7 +112,7 @@ public final class StorageQuota {
   public boolean isKnownToPass(UUID tenant, QueueCaps caps, long nowMicros) {
     return nowMicros - measuredSinceMicros < MEASURED_MICROS
         && measured.getOrDefault(tenant, Long.MAX_VALUE) < caps.retainedBytesMax
-        && !tenants.wasFull(tenant); // A full tenant must first get down to nine tenths.
+        && !tenants.wasFull(tenant); // Else requireRoom must first correct the last verdict.
   }
 
   /** Whether a tenant is full by the quota that its last request has named. */
@@ -126,10 +124,8 @@ public final class StorageQuota {
     if (bytesMax == TenantLimits.UNLIMITED) {
       return false;
     }
-    long bytes = bytesOf(tenant);
-    boolean wasFull = tenants.wasFull(tenant);
-    boolean isFull = StorageRule.isFull(bytes, bytesMax, wasFull);
-    if (isFull != wasFull) {
+    boolean isFull = bytesOf(tenant) >= bytesMax;
+    if (isFull != tenants.wasFull(tenant)) {
       tenants.noteFull(tenant, isFull);
     }
     return isFull;

@@ -196,7 +196,7 @@ public final class Tenants {
     change(id, tenant -> tenant.sums = tenant.sums.plus(more));
   }
 
-  /** Whether its storage quota was last found used up; decides on pushes between two terms. */
+  /** The last verdict on its storage quota, for ephemeral pushes and those during an outage. */
   public boolean wasFull(UUID id) {
     var tenant = find(id);
     return tenant != null && tenant.wasFull;
