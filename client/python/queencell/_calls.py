@@ -20,8 +20,8 @@ from ._turns import Turns
 from ._worker import Worker
 
 KvOperations = Sequence[Mapping[str, Any]]
-# A program that runs without these would break its order or its limits, or store its secrets in the clear.
-ESSENTIAL_OPTIONS = frozenset({"delivery", "partitionConcurrency", "encryptionEnabled"})
+# A program that runs without these would break its order, or store its secrets in the clear.
+ESSENTIAL_OPTIONS = frozenset({"delivery", "encryptionEnabled"})
 CURES: Mapping[type[QueenError], str] = {
     InvalidRequest: "correct its follow-ups or key-value operations",
     PayloadTooLarge: "shrink its follow-ups, or send them in pages with send_many, with fixed transaction ids",

@@ -112,7 +112,7 @@ class Queen(_Client):
         """Creates a missing queue, and changes only the named options.
 
         Changing options that someone has chosen needs the scope `admin`. Without it, the call logs a warning and the
-        queue stays as it is. It raises if `delivery`, `partition_concurrency` or `encryption_enabled` differs.
+        queue stays as it is. It raises if `delivery` or `encryption_enabled` differs.
         """
         run_blocking(self._calls.declare(queue, options))
 

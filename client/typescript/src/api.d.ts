@@ -35,8 +35,7 @@ export class Queen {
    * Creates a missing queue, and changes only the named options.
    *
    * Changing options that someone has chosen needs the scope `admin`. Without it, the call logs a
-   * warning and the queue stays as it is. It rejects if `delivery`, `partitionConcurrency` or
-   * `encryptionEnabled` differs.
+   * warning and the queue stays as it is. It rejects if `delivery` or `encryptionEnabled` differs.
    */
   declare(queue: string, options?: QueueOptions): Promise<void>;
 

@@ -18,9 +18,8 @@ import { Backoff, JsonText, Transport } from "./transport.js";
 import { Turns } from "./turns.js";
 import { Worker } from "./worker.js";
 
-// A program that runs without these would break its order or its limits, or store its secrets in
-// the clear.
-const ESSENTIAL_OPTIONS = ["delivery", "partitionConcurrency", "encryptionEnabled"];
+// A program that runs without these would break its order, or store its secrets in the clear.
+const ESSENTIAL_OPTIONS = ["delivery", "encryptionEnabled"];
 
 /**
  * A secret file ends in a newline, and Docker keeps the quotes of an environment file.

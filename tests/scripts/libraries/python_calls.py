@@ -400,8 +400,8 @@ class Calls(unittest.TestCase):
         self.tenant.configure(delivery="shared", retryLimit=20)
         with Queen(key=self.tenant.new_key("produce", "consume")) as queen:
             with self.assertLogs("queencell") as logs:
-                queen.declare("jobs", delivery="shared", retry_limit=5)
-            self.assertIn("changing retryLimit needs", logs.output[0])
+                queen.declare("jobs", delivery="shared", retry_limit=5, partition_concurrency=3)
+            self.assertIn("changing retryLimit, partitionConcurrency needs", logs.output[0])
             self.assertRaises(queencell.Forbidden, queen.declare, "jobs", delivery="ordered", retry_limit=5)
         with Queen(key=self.tenant.new_key("read")) as queen:
             self.assertRaises(queencell.Forbidden, queen.declare, "jobs", retry_limit=5)

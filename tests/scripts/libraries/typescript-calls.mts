@@ -221,8 +221,8 @@ test("a worker's key goes on beside other options, unless they are essential", a
   const keys = String(made).split(" ");
   const [admin, worker] = keys.map((key) => new queencell.Queen({ key, logger }));
   await admin.declare("f", { delivery: "shared", retryLimit: 20 });
-  await worker.declare("f", { delivery: "shared", retryLimit: 5 });
-  assert.match(warnings.at(-1)!, /changing retryLimit needs/);
+  await worker.declare("f", { delivery: "shared", retryLimit: 5, partitionConcurrency: 3 });
+  assert.match(warnings.at(-1)!, /changing retryLimit, partitionConcurrency needs/);
   await assert.rejects(worker.declare("f", { delivery: "ordered" }), {
     differingOptions: ["delivery"],
   });

@@ -311,7 +311,7 @@ public final class QueenClient implements Sender, JobStates {
    *
    * <p>If the key may declare the queue but not change it, the queue keeps its options, and the
    * call logs a warning, so that a worker starts after an admin has tuned its queue. It throws
-   * instead if {@code delivery}, {@code partitionConcurrency} or {@code encryptionEnabled} differs.
+   * instead if {@code delivery} or {@code encryptionEnabled} differs.
    */
   public void configure(String queue, QueueOptions options) {
     options.declare(queue, requests);

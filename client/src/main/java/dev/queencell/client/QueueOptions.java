@@ -21,8 +21,7 @@ public final class QueueOptions {
   public static final QueueOptions UNCHANGED = new QueueOptions(Map.of());
 
   /** The options on which a program's correctness or secrecy may depend. */
-  private static final Set<String> ESSENTIAL =
-      Set.of("delivery", "partitionConcurrency", "encryptionEnabled");
+  private static final Set<String> ESSENTIAL = Set.of("delivery", "encryptionEnabled");
 
   private final Map<String, Object> values;
 

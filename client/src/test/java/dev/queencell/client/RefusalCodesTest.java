@@ -134,7 +134,8 @@ class RefusalCodesTest {
 
   @Test
   void aQueueThatKeepsItsOptionsIsAWarningUnlessAnEssentialOneDiffers() {
-    var differing = new ArrayDeque<>(List.of("\"retryLimit\",\"ttl\"", "\"ttl\",\"delivery\"", ""));
+    var differing =
+        new ArrayDeque<>(List.of("\"partitionConcurrency\",\"ttl\"", "\"ttl\",\"delivery\"", ""));
     try (var log = new LibraryLog();
         var server =
             new ScriptedServer(_ ->
@@ -146,7 +147,7 @@ class RefusalCodesTest {
       Executable declare =
           () -> transport.client(Caller.ANONYMOUS).configure("q", QueueOptions.UNCHANGED);
       assertDoesNotThrow(declare);
-      assertEquals(1, log.count("q keeps its options, because changing retryLimit, ttl needs"));
+      assertEquals(1, log.count("q keeps its options, because changing partitionConcurrency, ttl"));
       assertEquals(
           List.of("ttl", "delivery"),
           assertThrows(QueenStatusException.class, declare).differingOptions());
