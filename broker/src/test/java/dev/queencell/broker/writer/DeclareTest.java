@@ -53,7 +53,7 @@ class DeclareTest {
         .engine()
         .declare(queue.tenant(), settings, declarer, QueueCaps.NONE)) {
       case Declared.Accepted _ -> List.of();
-      case Declared.Refused(var differing) -> differing;
+      case Declared.Refused(var differing, _) -> differing;
     };
   }
 
@@ -105,12 +105,60 @@ class DeclareTest {
   }
 
   @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'retryLimit':0",
+        "'dedupWindowSeconds':0",
+        "'delivery':'span'",
+        "'delivery':'shared'",
+        "'leaseTime':300",
+        "'partitionConcurrency':1",
+        "'encryptionEnabled':true"
+      })
+  void aPartnerChangesNothingOnceTheQueueHasAGroup(String option) {
+    for (var name : List.of("shop.orders", "shop.missing")) {
+      work(name);
+      assertEquals(List.of(option.split("'", 3)[1]), declare(Declarer.PARTNER, name, option));
+      assertEquals(List.of(), declare(Declarer.WORKER, name, WORKER));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"shop.orders, true", "shop.orders, false", "shop.new, true", "shop.new, false"})
+  void whatAPartnerOnlyConfirmsLeavesTheQueueAsAPushMakesIt(String name, boolean hasGroup) {
+    var inForce = "'leaseTime':60,'retryDelay':1000,'retryDelayMax':60000";
+    if (hasGroup) {
+      work(name);
+      inForce += ",'delivery':'jobs','retryLimit':10";
+    }
+
+    assertEquals(List.of(), declare(Declarer.PARTNER, name, inForce));
+
+    var declared = new SimulatedQueue(simulation, queue.tenant(), name);
+    assertEquals("shop", declared.view().namespace());
+    assertEquals(86_400, declared.view().options().completedRetentionSeconds());
+    assertEquals(List.of(), declare(Declarer.WORKER, name, WORKER));
+    assertEquals(5, declared.view().options().retryLimit());
+  }
+
+  @Test
+  void aPartnerConfirmsOnlyWhatIsInForceForEveryGroup() {
+    queue.ack(queue.pop(1), AckStatus.COMPLETED);
+    assertEquals(List.of(), declare(Declarer.PARTNER, "shop.orders", "'retryLimit':3"));
+    work();
+    assertEquals(List.of("retryLimit"), declare(Declarer.PARTNER, "shop.orders", "'retryLimit':3"));
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"retryLimit", "delivery"})
   void aDeclarationUnsetsNoOptionOfAnAdmin(String option) {
     queue.configure("'delivery':'span','retryLimit':3");
 
     var unsetting = "'%s':null".formatted(option);
-    assertEquals(List.of(option), declare(Declarer.PARTNER, "shop.orders", unsetting));
+    var before = queue.view().options();
+    assertEquals(List.of(option), declare(unsetting));
+    declare(Declarer.PARTNER, "shop.orders", unsetting);
+    assertEquals(before, queue.view().options());
   }
 
   @Test
@@ -156,7 +204,8 @@ class DeclareTest {
     work();
 
     var before = queue.view().options();
-    assertEquals(1, declare(Declarer.PARTNER, "shop.orders", options).size());
+    var refused = declare(Declarer.PARTNER, "shop.orders", options);
+    assertEquals(retries == before.retryLimit() ? 0 : 1, refused.size(), refused::toString);
     assertEquals(before, queue.view().options());
     assertEquals(List.of(), declare(options));
     assertEquals(List.of(), declare(Declarer.PARTNER, "shop.orders", options));
@@ -185,9 +234,13 @@ class DeclareTest {
 
   /** A worker completes the queue's message. */
   private void work() {
+    work(queue.name());
+  }
+
+  private void work(String name) {
     var pop =
         PopRequests.plain(
-            queue.tenant(), queue.name(), null, null, null, "g", 1, 1, true, 0, 0, false, null);
+            queue.tenant(), name, null, null, null, "g", 1, 1, true, 0, 0, false, null);
     simulation.engine().pop(PopRequests.choosingJobs(pop)).result().join();
   }
 

@@ -82,7 +82,7 @@ public record ConfigureRoute(Engine engine) {
         return switch (engine.declare(tenant, settings, declarer, request.exchange.caps())) {
           case Declared.Accepted(var view) ->
               IgnoredFields.addOptions(new QueueDocuments(view).configured(), ignored.stream());
-          case Declared.Refused(var differing) -> changeRefusal(declarer, differing);
+          case Declared.Refused refused -> changeRefusal(declarer, refused);
         };
       }
       var expiring = engine.expiringUnder(tenant, queue, options, replace);
@@ -104,15 +104,22 @@ public record ConfigureRoute(Engine engine) {
     }
   }
 
-  private static Document changeRefusal(Declarer declarer, List<String> differing) {
-    var cause =
-        switch (declarer) {
-          case WORKER -> "the queue exists with other options";
-          case PARTNER -> "this API key's grants do not allow all of these options";
-        };
+  private static Document changeRefusal(Declarer declarer, Declared.Refused refused) {
+    var differing = refused.differingOptions();
+    var names = String.join(", ", differing);
     var text =
-        "%s (%s); changing them requires the scope admin"
-            .formatted(cause, String.join(", ", differing));
+        switch (declarer) {
+          case WORKER ->
+              "the queue exists with other options (%s); changing them requires the scope admin"
+                  .formatted(names);
+          case PARTNER ->
+              ("this API key's grants do not allow it to change these options (%s); declare them in"
+                      + " the queue's worker, or with the scope admin")
+                  .formatted(names);
+        };
+    if (refused.changesSpanGroup()) {
+      text += ". A consumer group has the mode \"span\", and only that scope can change its mode";
+    }
     return Document.of("error", text)
         .put("code", "forbidden")
         .put("reason", "missing_scope")

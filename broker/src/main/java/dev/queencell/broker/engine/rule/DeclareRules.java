@@ -1,10 +1,12 @@
 package dev.queencell.broker.engine.rule;
 
 import static dev.queencell.broker.engine.rule.OptionsJson.choosing;
+import static dev.queencell.broker.engine.rule.OptionsJson.ofGroup;
 import static dev.queencell.broker.storage.DeliveryMode.JOBS;
 import static dev.queencell.broker.storage.DeliveryMode.SPAN;
 
 import dev.queencell.broker.engine.Declarer;
+import dev.queencell.broker.storage.DeliveryMode;
 import dev.queencell.broker.storage.OptionTable;
 import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.platform.Json;
@@ -21,7 +23,9 @@ import tools.jackson.databind.JsonNode;
  * remove or hold back messages.
  *
  * <p>Options apply to all partitions. So a {@link Declarer#PARTNER} is held to the harmless ones in
- * a queue that it creates too, and may set no rate: one delivery a day would stop the others.
+ * a queue that it creates too, and may set no rate: one delivery a day would stop the others. Once
+ * the queue has a consumer group, a partner sets nothing: even a harmless option, such as {@code
+ * retryLimit}, decides what happens to the messages of the queue's owner.
  */
 public final class DeclareRules {
   /** An allow list, so that a new option needs the scope admin until it is added here. */
@@ -81,8 +85,16 @@ public final class DeclareRules {
           .min(Comparator.comparingInt(List::size))
           .orElseThrow();
     }
-    var forJobs = differing(OptionsJson.ofJobs(before), OptionsJson.ofJobs(after));
-    return Stream.concat(differing(before, after).stream(), forJobs.stream()).distinct().toList();
+    return changedFor(List.of(SPAN, JOBS), before, after);
+  }
+
+  /** The options whose values in force change for a group that has one of some modes. */
+  public static List<String> changedFor(
+      List<DeliveryMode> modes, QueueOptions before, QueueOptions after) {
+    return modes.stream()
+        .flatMap(mode -> differing(ofGroup(before, mode), ofGroup(after, mode)).stream())
+        .distinct()
+        .toList();
   }
 
   /**

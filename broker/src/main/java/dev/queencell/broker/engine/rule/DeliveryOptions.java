@@ -102,7 +102,7 @@ public final class DeliveryOptions {
     var ofSpans = options.windowBuffer() > 0 ? "windowBuffer" : "leaseDurability \"relaxed\"";
     var ofJobs = options.partitionRate() > 0 ? "partitionRate" : "partitionConcurrency";
     return ("options.%s can't be combined with delivery \"%s\", which the consumer group %s has;"
-            + " send delivery \"%s\" too, to change all groups")
+            + " send delivery \"%s\" too, with the scope admin, to change all groups")
         .formatted(options.needsSpans() ? ofSpans : ofJobs, delivery, group, options.delivery());
   }
 

@@ -185,7 +185,12 @@ public final class OptionsJson {
 
   /** The options with the mode "jobs", unless they have a mode. */
   public static QueueOptions ofJobs(QueueOptions options) {
-    return options.hasMode() ? options : choosing(options, JOBS);
+    return ofGroup(options, JOBS);
+  }
+
+  /** The options of a group whose first pop has asked for a mode. */
+  static QueueOptions ofGroup(QueueOptions options, DeliveryMode mode) {
+    return options.hasMode() ? options : choosing(options, mode);
   }
 
   /** A copy with another {@code orphanedAtMicros}. */

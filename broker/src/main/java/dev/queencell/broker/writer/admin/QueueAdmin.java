@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.admin;
 
+import static dev.queencell.broker.storage.DeliveryMode.JOBS;
 import static dev.queencell.broker.storage.DeliveryMode.SPAN;
 
 import dev.queencell.broker.engine.Declared;
@@ -10,6 +11,7 @@ import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.rule.DeclareRules;
 import dev.queencell.broker.engine.rule.DeliveryOptions;
 import dev.queencell.broker.engine.rule.OptionsJson;
+import dev.queencell.broker.storage.DeliveryMode;
 import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.ModeChanges;
@@ -80,12 +82,50 @@ public record QueueAdmin(
     return OptionsJson.apply(before, changes, sent.replace());
   }
 
-  /**
-   * Configures a queue for a caller that may not administer it, wholly or not at all. An existing
-   * queue may change only while it has the options that a first push gave it, and only in ways that
-   * the {@link DeclareRules} find harmless. Settings that it already has are accepted, and stored.
-   */
+  /** Configures a queue for a caller that may not administer it, wholly or not at all. */
   public Declared declare(UUID tenant, QueueSettings sent, Declarer declarer) {
+    return switch (declarer) {
+      case WORKER -> setOnce(tenant, sent, declarer);
+      case PARTNER -> declareAsPartner(tenant, sent);
+    };
+  }
+
+  /**
+   * A partner sets options only while the queue has no group. What it merely confirms is not
+   * stored, since the queue would then count as configured, and its worker could declare nothing.
+   */
+  private Declared declareAsPartner(UUID tenant, QueueSettings sent) {
+    var name = sent.queue();
+    var queue = directory.find(tenant, name);
+    var popped = directory.findPopped(tenant, name);
+    var before = queue == null ? directory.implicitOptions(tenant, name) : queue.options();
+    var namespace = queue == null ? QueueDirectory.implicitNamespace(name) : queue.namespace();
+    var task = queue == null ? QueueDirectory.implicitTask(name) : queue.task();
+    var after = applied(sent, before, popped);
+    var differing = new ArrayList<>(DeclareRules.changedFor(modesOf(popped), before, after));
+    differing.addAll(differingLabels(namespace, task, sent));
+    if (differing.isEmpty()) {
+      var confirmed = queue == null ? create(tenant, name, namespace, task, before) : queue;
+      return new Declared.Accepted(QueueViews.of(confirmed, commit.timeline()));
+    }
+    return popped == null || popped.groups.isEmpty()
+        ? setOnce(tenant, sent, Declarer.PARTNER)
+        : new Declared.Refused(differing, /* changesSpanGroup= */ false);
+  }
+
+  /** The modes of a queue's groups; before the first pop, those that a pop may ask for. */
+  private static List<DeliveryMode> modesOf(Queue queue) {
+    return queue == null || queue.poppedGroups().findAny().isEmpty()
+        ? List.of(SPAN, JOBS)
+        : queue.poppedGroups().map(Group::delivery).distinct().toList();
+  }
+
+  /**
+   * An existing queue may change only while it has the options that a first push gave it, and only
+   * in ways that the {@link DeclareRules} find harmless. Settings that it already has are accepted,
+   * and stored.
+   */
+  private Declared setOnce(UUID tenant, QueueSettings sent, Declarer declarer) {
     var queue = directory.find(tenant, sent.queue());
     var before = optionsOf(tenant, sent.queue());
     var after = applied(sent, before, queue);
@@ -97,8 +137,10 @@ public record QueueAdmin(
         queue == null
             ? differingLabels("", "", sent)
             : differingLabels(queue.namespace(), queue.task(), sent));
-    if (queue != null && after.declaresDelivery() && !mayChangeMode(declarer, queue, after)) {
-      return new Declared.Refused(differing.isEmpty() ? List.of("delivery") : differing);
+    if (queue != null && after.declaresDelivery() && !mayChangeMode(queue, after)) {
+      return new Declared.Refused(
+          differing.isEmpty() ? List.of("delivery") : differing,
+          after.delivery() != SPAN && hasSpanGroup(queue));
     }
     boolean mayConfigure =
         queue == null
@@ -108,16 +150,19 @@ public record QueueAdmin(
                     && DeclareRules.mayChange(declarer, differing));
     return mayConfigure
         ? new Declared.Accepted(configure(tenant, sent))
-        : new Declared.Refused(differing);
+        : new Declared.Refused(differing, /* changesSpanGroup= */ false);
   }
 
-  private static boolean mayChangeMode(Declarer declarer, Queue queue, QueueOptions after) {
+  private static boolean mayChangeMode(Queue queue, QueueOptions after) {
     var before = queue.options();
     if (queue.poppedGroups().noneMatch(group -> ModeChanges.affects(after, group))) {
       return !before.declaresDelivery() || before.delivery() == after.delivery();
     }
-    boolean hasSpanGroup = queue.poppedGroups().anyMatch(group -> group.delivery() == SPAN);
-    return declarer == Declarer.WORKER && DeclareRules.isModeOpen(before) && !hasSpanGroup;
+    return DeclareRules.isModeOpen(before) && !hasSpanGroup(queue);
+  }
+
+  private static boolean hasSpanGroup(Queue queue) {
+    return queue.poppedGroups().anyMatch(group -> group.delivery() == SPAN);
   }
 
   private static List<String> differingLabels(String namespace, String task, QueueSettings sent) {

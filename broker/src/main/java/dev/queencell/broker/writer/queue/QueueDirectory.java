@@ -186,7 +186,13 @@ public final class QueueDirectory {
     var queue = find(tenant, name);
     return queue != null
         ? queue
-        : create(tenant, name, part(name, 0), part(name, 1), underPlan(tenant, options));
+        : create(
+            tenant, name, implicitNamespace(name), implicitTask(name), underPlan(tenant, options));
+  }
+
+  /** The options that a push would give a missing queue. */
+  public QueueOptions implicitOptions(UUID tenant, String name) {
+    return withChoice(tenant, name, underPlan(tenant, IMPLICIT));
   }
 
   /** Whether a queue's options, namespace and task are those that a push would have given it. */
@@ -196,8 +202,8 @@ public final class QueueDirectory {
     return !queue.isSqs()
         && (differing.isEmpty()
             || (differing.equals(List.of("delivery")) && queue.options.delivery() == SPAN))
-        && queue.namespace.equals(part(queue.key.name(), 0))
-        && queue.task.equals(part(queue.key.name(), 1));
+        && queue.namespace.equals(implicitNamespace(queue.key.name()))
+        && queue.task.equals(implicitTask(queue.key.name()));
   }
 
   /** The options of a tenant's new queue: these, with its plan's default retention. */
@@ -547,6 +553,15 @@ public final class QueueDirectory {
   }
 
   /** The namespace (index 0) or task (1) in a name like "namespace.task.rest"; "" without a dot. */
+  /** The namespace that a push gives a missing queue: "shop" for "shop.orders". */
+  public static String implicitNamespace(String name) {
+    return part(name, 0);
+  }
+
+  public static String implicitTask(String name) {
+    return part(name, 1);
+  }
+
   private static String part(String name, int index) {
     var parts = name.split("\\.", 3);
     return parts.length == 1 ? "" : parts[index];
