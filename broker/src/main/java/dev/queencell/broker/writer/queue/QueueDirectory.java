@@ -552,7 +552,6 @@ public final class QueueDirectory {
     commit.rows().groups.add(row);
   }
 
-  /** The namespace (index 0) or task (1) in a name like "namespace.task.rest"; "" without a dot. */
   /** The namespace that a push gives a missing queue: "shop" for "shop.orders". */
   public static String implicitNamespace(String name) {
     return part(name, 0);
@@ -562,6 +561,7 @@ public final class QueueDirectory {
     return part(name, 1);
   }
 
+  /** The namespace (index 0) or task (1) in a name like "namespace.task.rest"; "" without a dot. */
   private static String part(String name, int index) {
     var parts = name.split("\\.", 3);
     return parts.length == 1 ? "" : parts[index];
