@@ -43,6 +43,12 @@
       <version>${spring-boot.version}</version>
       <scope>provided</scope>
     </dependency>
+    <!-- The outbox's own connections, in applications that have this pool. -->
+    <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+      <scope>provided</scope>
+    </dependency>
     <!-- The connection of a web request's entity manager, in applications that have JPA. -->
     <dependency>
       <groupId>org.springframework</groupId>
@@ -175,11 +181,6 @@
           <groupId>org.hibernate.orm</groupId>
           <artifactId>hibernate-core</artifactId>
           <version>${hibernate.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>com.zaxxer</groupId>
-          <artifactId>HikariCP</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

@@ -1,22 +1,17 @@
 package dev.queencell.client.spring;
 
-import static java.util.stream.Collectors.groupingBy;
-import static java.util.stream.Collectors.mapping;
-import static java.util.stream.Collectors.toList;
-
 import dev.queencell.client.NewMessage;
 import dev.queencell.client.QueenClient;
 import dev.queencell.client.Sender;
-import java.util.Collections;
+import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.springframework.context.ApplicationContext;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.Ordered;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -27,35 +22,27 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * A row names its application and its sender, since these may belong to different tenants.
  * Thread-safe.
  */
-final class Outbox implements SmartLifecycle {
+final class Outbox implements SmartLifecycle, DisposableBean {
   /** The outbox stops after the listeners, the web server and the executors, which all send. */
   private static final int PHASE = 0;
 
-  private record Partition(String queue, String name) {
-    Partition(NewMessage message) {
-      this(message.queue(), Objects.requireNonNullElse(message.partition(), ""));
-    }
-
-    /** PostgreSQL can't be asked for U+0000, and the cell refuses it. */
-    boolean isNamed() {
-      return !name.isEmpty() && !(queue + name).contains("\0");
-    }
-  }
+  static final String BEAN = "queenOutbox";
 
   private final OutboxTable table;
   private final TransactionTracker transactions;
+  private final PlainSends plainSends;
   private final BacklogWatch watch;
-  private final ApplicationContext context;
+  private final ConfigurableApplicationContext context;
   private final String application;
   private final QueenClient client;
   private final Map<String, Relay> relays = new HashMap<>();
   private volatile boolean running;
-  private volatile boolean hasStopped;
 
   Outbox(
       OutboxTable table,
+      String schema,
       TransactionTracker transactions,
-      ApplicationContext context,
+      ConfigurableApplicationContext context,
       QueenClient client,
       Declarations declarations) {
     this.table = table;
@@ -75,6 +62,7 @@ final class Outbox implements SmartLifecycle {
     }
     watch = new BacklogWatch(application);
     relays.put(application, new Relay(table, application, client, declarations.done(), watch));
+    plainSends = new PlainSends(table, schema, transactions);
   }
 
   /**
@@ -113,52 +101,15 @@ final class Outbox implements SmartLifecycle {
     return !transactions.isBoundBySuspended(table.source()) && table.hasIdleConnection();
   }
 
-  /**
-   * Stores those messages of a send outside a transaction that would overtake waiting rows of their
-   * partitions, and commits. It stores none if the thread may hold a connection, for the pool's
-   * sake, or after the stop, when the pool may be closed.
-   *
-   * @return for each message what was stored, or null if it is still to be sent
-   */
+  /** As {@link PlainSends#addBehindWaiting}, for the bean with the name {@code template}. */
   List<@Nullable NewMessage> addBehindWaiting(
-      String template, Sender sender, List<NewMessage> messages) {
-    var named = messages.stream().map(Partition::new).filter(Partition::isNamed).toList();
-    if (named.isEmpty()
-        || hasStopped
-        || TransactionSynchronizationManager.isActualTransactionActive()
-        || transactions.holdsConnectionOf(table.source())) {
-      return Collections.nCopies(messages.size(), null);
-    }
+      String template, Sender sender, List<NewMessage> messages, Duration timeout) {
     var name = nameOf(template, sender);
-    var stored =
-        table.separately(own -> {
-          var waiting = waitingOf(own, name, named);
-          var behind =
-              messages.stream()
-                  .map(each ->
-                      waiting.contains(new Partition(each)) ? each.identified().checked() : null)
-                  .toList();
-          if (!waiting.isEmpty()) {
-            own.insert(name, behind.stream().filter(Objects::nonNull).map(sender::traced).toList());
-          }
-          return behind;
-        });
+    var stored = plainSends.addBehindWaiting(name, sender, messages, timeout);
     if (stored.stream().anyMatch(Objects::nonNull)) {
       relayOf(name, sender).wake();
     }
     return stored;
-  }
-
-  private static Set<Partition> waitingOf(OutboxTable table, String sender, List<Partition> named) {
-    var waiting = new HashSet<Partition>();
-    named.stream()
-        .distinct()
-        .collect(groupingBy(Partition::queue, mapping(Partition::name, toList())))
-        .forEach((queue, names) ->
-            table
-                .waitingPartitions(sender, queue, names)
-                .forEach(each -> waiting.add(new Partition(queue, each))));
-    return waiting;
   }
 
   /** All templates of the application's client share a relay, and so keep a common order. */
@@ -191,6 +142,9 @@ final class Outbox implements SmartLifecycle {
           if (template.sender() != null) {
             relayOf(nameOf(bean, template.sender()), template.sender());
           }
+          // The template's users may send as they are destroyed. Declared earlier, this dependency
+          // would make a cycle with migrations that need the template.
+          context.getBeanFactory().registerDependentBean(BEAN, bean);
         });
     setRunning(true).forEach(Relay::start);
   }
@@ -200,9 +154,13 @@ final class Outbox implements SmartLifecycle {
     setRunning(false).forEach(Relay::stop);
   }
 
+  @Override
+  public void destroy() {
+    plainSends.close();
+  }
+
   private synchronized List<Relay> setRunning(boolean value) {
     running = value;
-    hasStopped = !value;
     return List.copyOf(relays.values());
   }
 

@@ -15,13 +15,15 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.contributor.HealthContributor;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
-import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 
 /**
@@ -31,24 +33,47 @@ import org.springframework.transaction.support.AbstractPlatformTransactionManage
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(JdbcTemplate.class)
 class OutboxConfiguration {
+  private static final String ENABLED = "queen.outbox-enabled";
+  private static final String ROUTING =
+      """
+      the DataSource routes between databases, and the outbox sends only the jobs that are stored \
+      in the default one. If that is the primary and the others are its replicas, set \
+      queen.outbox-enabled=true. If transactions write to several databases or schemas, such as \
+      one for each customer, set queen.outbox-enabled=false\
+      """;
+
   /** After the migrations, which refuse a schema that is not empty at their first run. */
-  @Bean
+  @Bean(Outbox.BEAN)
   @DependsOnDatabaseInitialization
   @Nullable Outbox queenOutbox(
       ObjectProvider<DataSource> sources,
       TransactionTracker transactions,
-      ApplicationContext context,
+      ConfigurableApplicationContext context,
       QueenClient client,
       Declarations declarations,
       QueenProperties properties) {
-    var source = properties.outboxEnabled() ? sources.getIfUnique() : null;
-    var table = source == null ? null : open(source);
-    return table == null ? null : new Outbox(table, transactions, context, client, declarations);
+    var bean = properties.outboxEnabled() ? sources.getIfUnique() : null;
+    if (bean == null) {
+      return null;
+    }
+    var source = DataSources.targetOf(bean);
+    boolean isChosen = Binder.get(context.getEnvironment()).bind(ENABLED, Boolean.class).isBound();
+    var schema = prepare(source, isChosen);
+    return schema == null
+        ? null
+        : new Outbox(new OutboxTable(source), schema, transactions, context, client, declarations);
   }
 
-  private static @Nullable OutboxTable open(DataSource source) {
-    try {
-      return OutboxTable.open(source);
+  /** Returns the schema that has the table, or null if the database is no PostgreSQL. */
+  private static @Nullable String prepare(DataSource source, boolean isChosen) {
+    try (var connection = source.getConnection()) {
+      if (!connection.getMetaData().getDatabaseProductName().equals("PostgreSQL")) {
+        return null;
+      }
+      if (!isChosen && DataSources.unwrap(source, AbstractRoutingDataSource.class) != null) {
+        throw new OutboxSchema.Refusal(ROUTING, null);
+      }
+      return OutboxTable.createIfMissing(connection);
     } catch (OutboxSchema.Refusal e) {
       throw e;
     } catch (SQLException | RuntimeException e) {

@@ -18,4 +18,9 @@ final class OutboxSql {
       throw new UncheckedIOException(e);
     }
   }
+
+  /** Makes a statement independent of the search path; the schema's name is already quoted. */
+  static String inSchema(String schema, String statement) {
+    return statement.replace(" queen_outbox ", " " + schema + ".queen_outbox ");
+  }
 }

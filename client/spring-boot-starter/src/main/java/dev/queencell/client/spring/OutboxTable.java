@@ -8,10 +8,10 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
@@ -40,10 +40,9 @@ final class OutboxTable {
       ClassUtils.isPresent(
           "org.springframework.orm.jpa.EntityManagerHolder", OutboxTable.class.getClassLoader());
 
-  private static final String READ_COMMITTED = OutboxSql.read("read-committed");
-  private static final String WAITING_PARTITIONS = OutboxSql.read("waiting-partitions");
+  static final String READ_COMMITTED = OutboxSql.read("read-committed");
+  static final String INSERT = OutboxSql.read("insert");
   private static final String HAS_WRITTEN = OutboxSql.read("has-written");
-  private static final String INSERT = OutboxSql.read("insert");
   private static final String DUE_QUEUES = OutboxSql.read("due-queues");
   private static final String LOCK_RELAY = OutboxSql.read("lock-relay");
   private static final String NEXT_BATCH = OutboxSql.read("next-batch");
@@ -72,7 +71,7 @@ final class OutboxTable {
   private final JdbcClient database;
   private final TransactionTemplate ownTransaction;
 
-  private OutboxTable(DataSource source) {
+  OutboxTable(DataSource source) {
     this.source = source;
     template = new JdbcTemplate(source);
     database = JdbcClient.create(template);
@@ -84,25 +83,16 @@ final class OutboxTable {
   }
 
   /**
-   * Creates the table unless it exists.
+   * Creates the table and its indexes unless they exist.
    *
-   * @return null if the database is no PostgreSQL
-   * @throws IllegalStateException with the SQL to run, if this user may not create or use the table
+   * @param connection not that of the thread's transaction, since the first send of a starting
+   *     application may be the caller
+   * @return the quoted name of the table's schema
+   * @throws OutboxSchema.Refusal if this user may not create or use the table
    */
-  static @Nullable OutboxTable open(DataSource bean) throws SQLException {
-    var source = DataSources.targetOf(bean);
-    // On a connection of its own, since the first send of a starting application may be the caller.
-    try (var connection = source.getConnection()) {
-      if (!connection.getMetaData().getDatabaseProductName().equals("PostgreSQL")) {
-        return null;
-      }
-      var starting = on(connection);
-      starting.inOwnTransaction(() -> {
-        OutboxSchema.createIfMissing(starting.template);
-        return starting;
-      });
-    }
-    return new OutboxTable(source);
+  static String createIfMissing(Connection connection) {
+    var starting = on(connection);
+    return new OutboxSchema(starting.template, starting::inOwnTransaction).createIfMissing();
   }
 
   DataSource source() {
@@ -121,15 +111,11 @@ final class OutboxTable {
   }
 
   /** Runs the work in a transaction of its own, for a thread that has no connection bound. */
-  <T> T separately(Function<OutboxTable, T> work) {
+  <T> T separately(ConnectionCallback<T> work) {
     var open = HAS_JPA ? SessionInView.ofThread(source) : null;
-    if (open != null) {
-      return open.onConnection(connection -> {
-        var borrowed = on(connection);
-        return borrowed.inOwnTransaction(() -> work.apply(borrowed));
-      });
-    }
-    return inOwnTransaction(() -> work.apply(this));
+    return open == null
+        ? inOwnTransaction(() -> template.execute(work))
+        : open.onConnection(connection -> on(connection).separately(work));
   }
 
   /** Whether the connection that is bound to the thread waits for a commit. */
@@ -137,22 +123,12 @@ final class OutboxTable {
     return Boolean.FALSE.equals(template.execute(Connection::getAutoCommit));
   }
 
-  /** Those of a queue's partitions that have waiting rows. */
-  List<String> waitingPartitions(String sender, String queue, List<String> partitions) {
-    return database
-        .sql(WAITING_PARTITIONS)
-        .param("sender", sender)
-        .param("queue", queue)
-        .param("partitions", partitions.toArray(String[]::new))
-        .query((row, _) -> row.getString(1))
-        .list();
-  }
-
   void insert(String sender, List<NewMessage> messages) {
     template.batchUpdate(INSERT, messages.stream().map(each -> columns(sender, each)).toList());
   }
 
-  private static Object[] columns(String sender, NewMessage message) {
+  /** The parameters of {@link #INSERT}. */
+  static Object[] columns(String sender, NewMessage message) {
     return new Object[] {
       sender,
       message.queue(),

@@ -21,7 +21,8 @@ import org.springframework.core.io.Resource;
  * @param responseTimeout time without data from the server after which a request fails
  * @param listenersEnabled whether listener methods consume
  * @param outboxEnabled whether a transaction on PostgreSQL stores its sends in the table
- *     queen_outbox; else they follow its commit
+ *     queen_outbox; else they follow its commit. Must be set if the DataSource routes between
+ *     databases
  */
 @ConfigurationProperties("queen")
 public record QueenProperties(

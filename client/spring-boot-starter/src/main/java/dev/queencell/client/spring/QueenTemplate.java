@@ -26,11 +26,14 @@ import org.springframework.util.function.SingletonSupplier;
  * transaction, in an outbox. Otherwise the commit sends it, and throws a {@link SendException} with
  * the unsent messages if that fails.
  *
- * <p>Outside a transaction, a message joins the outbox if earlier ones of its named partition wait
- * there, and is deferred too. So such a send throws if the outbox can't be read.
+ * <p>Any other message joins the outbox if committed ones of its named partition wait there, and is
+ * deferred too. So such a send throws if the outbox can't be read within the send's timeout, or
+ * within 5 s if it has none.
  */
 public class QueenTemplate {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  private static final Duration OUTBOX_CHECK = Duration.ofSeconds(5);
 
   /** Makes a call of the application without regard to any transaction. */
   private interface Immediately {
@@ -67,7 +70,10 @@ public class QueenTemplate {
   }
 
   public Receipt send(NewMessage message) {
-    return sendOrDefer(List.of(message), one -> List.of(sendNow(one.getFirst()))).getFirst();
+    return sendOrDefer(
+            List.of(message),
+            all -> sendInOrder(all, OUTBOX_CHECK, one -> List.of(sendNow(one.getFirst()))))
+        .getFirst();
   }
 
   /**
@@ -75,14 +81,24 @@ public class QueenTemplate {
    * retries without one.
    */
   public Receipt send(NewMessage message, Duration timeout) {
-    return sendOrDefer(
-            List.of(message), one -> List.of(client.send(one.getFirst(), gate.apply(timeout))))
-        .getFirst();
+    return sendOrDefer(List.of(message), one -> sendWithin(one, timeout)).getFirst();
   }
 
   /** Sends many messages in order, as {@link QueenClient#sendAll} does. */
   public List<Receipt> sendAll(List<NewMessage> messages) {
-    return sendOrDefer(messages, this::sendAllNow);
+    return sendOrDefer(messages, all -> sendInOrder(all, OUTBOX_CHECK, this::sendAllNow));
+  }
+
+  private List<Receipt> sendWithin(List<NewMessage> one, Duration timeout) {
+    long sinceNanos = System.nanoTime();
+    return sendInOrder(
+        one,
+        timeout,
+        _ -> {
+          var left = timeout.minusNanos(System.nanoTime() - sinceNanos);
+          return List.of(
+              client.send(one.getFirst(), gate.apply(left.isPositive() ? left : Duration.ZERO)));
+        });
   }
 
   private Receipt sendNow(NewMessage message) {
@@ -100,7 +116,7 @@ public class QueenTemplate {
   private List<Receipt> sendOrDefer(List<NewMessage> messages, Immediately now) {
     var encoded = messages.stream().map(message -> message.encoded(codecs::of)).toList();
     if (!Transactions.isWriting()) {
-      return sendInOrder(encoded, now);
+      return now.send(encoded);
     }
     var checked = encoded.stream().map(message -> message.identified().checked()).toList();
     var store = outbox.get();
@@ -113,18 +129,20 @@ public class QueenTemplate {
     return checked.stream().map(QueenTemplate::deferred).toList();
   }
 
-  private List<Receipt> sendInOrder(List<NewMessage> messages, Immediately now) {
+  /** Sends to the cell those messages that overtake no row of the outbox, and stores the others. */
+  private List<Receipt> sendInOrder(
+      List<NewMessage> messages, Duration checkTimeout, Immediately toCell) {
     var store = messages.stream().anyMatch(each -> each.partition() != null) ? outbox.get() : null;
     if (store == null) {
-      return now.send(messages);
+      return toCell.send(messages);
     }
-    var stored = store.addBehindWaiting(name, client, messages);
+    var stored = store.addBehindWaiting(name, client, messages, checkTimeout);
     var rest =
         IntStream.range(0, messages.size())
             .filter(i -> stored.get(i) == null)
             .mapToObj(messages::get)
             .toList();
-    var receipts = (rest.isEmpty() ? List.<Receipt>of() : now.send(rest)).iterator();
+    var receipts = (rest.isEmpty() ? List.<Receipt>of() : toCell.send(rest)).iterator();
     return stored.stream().map(each -> each == null ? receipts.next() : deferred(each)).toList();
   }
 

@@ -4,9 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import dev.queencell.client.Codec;
 import dev.queencell.client.DeliveryMode;
 import dev.queencell.client.JobQuery;
@@ -48,7 +45,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
@@ -370,16 +366,10 @@ class OutboxIT {
         VALUES ('application', 'orders', 'left', '"left"', '{}', now() - interval '1 hour')
         """);
 
-    var log = new ListAppender<ILoggingEvent>();
-    log.list = new CopyOnWriteArrayList<>();
-    log.start();
-    var logger = (Logger) LoggerFactory.getLogger(BacklogWatch.class);
-    logger.addAppender(log);
-    try (var named = shop().start()) {
-      Await.until("it warns", () -> log.list.toString().contains("1 jobs of an application"));
+    try (var log = new Log(BacklogWatch.class);
+        var named = shop().start()) {
+      Await.until("it warns", () -> log.text().contains("1 jobs of an application"));
       assertEquals(List.of(), named.take("orders"));
-    } finally {
-      logger.detachAppender(log);
     }
 
     var heir = shop();
