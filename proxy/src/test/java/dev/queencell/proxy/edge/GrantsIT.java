@@ -482,6 +482,24 @@ class GrantsIT extends EdgeFixture {
   }
 
   @Test
+  void theRefusalsOfAQueueWithAGroupSayWhoMayChangeIt() {
+    var partner = keyWith("{'queue':'q','ops':['produce']}");
+    var worker = keyWith("{'queue':'q','ops':['consume']}");
+    done(partner, "POST", "push", items(item("q", "p")));
+    done(worker, "GET", "pop/queue/q?autoAck=true", null);
+    var retries = "{'queue':'q','options':{'retryLimit':0}}";
+
+    var ofPartner = api(partner, "POST", "configure", retries);
+    var ofMode = api(worker, "POST", "configure", "{'queue':'q','options':{'delivery':'jobs'}}");
+
+    assertDenied("forbidden", ofPartner);
+    assertTrue(ofPartner.error().contains("(retryLimit); declare them in the queue's worker"));
+    assertDenied("forbidden", ofMode);
+    assertTrue(ofMode.error().contains("admin. A consumer group has the mode \"span\""));
+    done(worker, "POST", "configure", retries);
+  }
+
+  @Test
   void aKeyForOnePartitionConflatesOnlyInAGroupThatHasSubscribed() {
     var lamp = keyWith("{'queue':'q','partition':'lamp','ops':['consume']}");
     var commands =
