@@ -157,7 +157,7 @@ public record LogCalls(WriterCalls calls) {
         queue.key.name(),
         queue.namespace(),
         queue.task(),
-        queue.jobsOptions(), // They tell whether to look for copies.
+        queue.jobsOptions(), // If any group leases single messages, readers look for copies.
         PagedQueue.of(queue).purgedEpoch());
   }
 

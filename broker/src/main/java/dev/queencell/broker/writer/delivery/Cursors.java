@@ -135,7 +135,7 @@ public record Cursors(OpenCommit commit, ColdReader reader, Leasing span, Leasin
       if (isFirst && group.isRegistered() && commit.nowMicros() < group.subscribedFromMicros()) {
         // The subscription begins in the future, so the group skips this partition's messages.
         add(group, partition, partition.nextOffset() - 1).markDirty();
-      } else if (!group.subscribes()) { // It reads by name, so only a stored cursor says so.
+      } else if (!group.subscribes()) { // Only its stored cursor records that it reads here.
         add(group, partition, partition.firstOffset() - 1).markDirty();
       } else if (needsCursorAtOnce(group, partition)) {
         var _ = add(group, partition, partition.firstOffset() - 1);

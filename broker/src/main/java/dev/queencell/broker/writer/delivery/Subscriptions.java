@@ -59,7 +59,8 @@ public record Subscriptions(
     boolean isNew = !group.isRegistered();
     long soughtMicros = isNew ? group.subscribedFromMicros() : 0;
     if (soughtMicros != 0 && group.delivery() != SPAN && group.queue.hasCopies()) {
-      // It has sought as a span, so a seeding from that time makes up for the seek's backfill.
+      // The group sought before its first pop, while its cursors were spans, which get no backfill.
+      // Subscribing from the seek's time gives it the copies that it has missed.
       group.register(TIMESTAMP, soughtMicros, /* conflates= */ false);
       isNew = false;
     } else if (isNew) {

@@ -26,7 +26,9 @@ public final class CommitPace {
   /** The same for delivery; it is larger, so that a brief slowdown of the CPU delays no push. */
   private static final long DELIVERY_CREDIT_NANOS = 1_000_000_000;
 
-  /** So many futile waits in a row begin a break; random arrivals rarely cause as many. */
+  /**
+   * Waiting stops for a while after this many futile waits in a row, which chance rarely causes.
+   */
   private static final int FUTILE_WAITS_MAX = 8;
 
   /** After a break, so many more futile waits begin the next one. */

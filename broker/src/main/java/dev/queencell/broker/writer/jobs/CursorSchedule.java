@@ -31,8 +31,8 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
       cursor.deferred = DeferredMessages.NONE;
     }
     long at = cursor.deferred.dueMicros(now);
-    if (!cursor.defers()) { // Release 3.0 has left deferred jobs in such cursors too.
-      cursor.lookAhead = null; // That of an earlier mode would let later jobs overtake.
+    if (!cursor.defers()) { // Such a cursor can still have deferred jobs, stored by release 3.0.
+      cursor.lookAhead = null; // One left from an unordered mode would let later jobs overtake.
       return at;
     }
     if (!cursor.awaitsRead

@@ -101,7 +101,10 @@ record DueMessages(MessageCursor cursor) {
     return first != null && first.wasLeased();
   }
 
-  /** Loads the first deferred messages; twice as many returned ones are served before the next. */
+  /**
+   * Loads the first deferred messages. Pops then take twice as many returned messages before the
+   * next such load.
+   */
   void loadDeferred(int messagesMax, Runnable then) {
     var turns = cursor.turns;
     cursor.turns = new Turns(turns.next(), turns.roundEnd(), 2 * messagesMax, turns.othersFirst());

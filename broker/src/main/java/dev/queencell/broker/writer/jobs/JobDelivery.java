@@ -42,9 +42,10 @@ public record JobDelivery(
       int inRows = cursor.redeliveries.count + cursor.deferred.dueCount();
       // deliverable() leaves out the new messages that wait behind offloaded redeliveries.
       long behind = cursor.offloaded().anyBeforeNew() ? cursor.undelivered() : 0;
-      // The pop wants so many fewer elsewhere. A wrong estimate only costs a try or a read.
+      // The pop takes this many fewer from other partitions. A wrong estimate only costs another
+      // try or read.
       long messagesMax = Math.min(cursor.deliverable() + behind, cursor.concurrencyLeft());
-      // A short read shares a query with other partitions, which only a read of segments can.
+      // Short reads of several partitions share one query, which can read segments but not rows.
       basket.awaitRead(cursor, messagesMax, /* mayBeShort= */ inRows == 0);
     }
   }

@@ -162,8 +162,8 @@ final class LookAhead {
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
       message.dueMicros = due;
       cursor.offloaded().addDeferred(message, walk.only(segment, next));
-      // To the user, a job that no pop has passed still lies ahead, so a seek to it is no seek
-      // back. pass() forgets where pops had left the cursor, so that is put back below.
+      // No pop has reached this job, so a seek to it must not count as going back. pass() resets
+      // beforeLookAhead, which decides that, so the field is restored below.
       long before = Math.min(cursor.beforeLookAhead, cursor.passed());
       cursor.headDueMicros = 0;
       cursor.pass(next);

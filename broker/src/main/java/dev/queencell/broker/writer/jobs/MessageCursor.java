@@ -35,13 +35,33 @@ import java.util.function.Consumer;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * A consumer group's position in one partition of a queue with a lease for each message. Its open
- * messages are in memory ({@link #open}), or only in rows ({@link #deferred}, {@link
- * #redeliveries}). The superclass holds the committed offset, and counts the {@code undelivered}
- * (new) and the {@code pending} (new or open) messages.
+ * A consumer group's progress in one partition, where each message has its own lease. Messages
+ * complete in any order, so one offset can't describe that progress. The cursor keeps two offsets,
+ * and the <em>open</em> messages: those that were delivered or set aside for a delay, and are not
+ * completed yet.
  *
- * <p>Any number of consumers work on a {@code shared} partition at once. In an {@code ordered} one
- * no message is delivered while an earlier one is leased or waits.
+ * <p><b>Invariant.</b> A message above {@link #passed} is <em>new</em>. One at or below it is open
+ * if the cursor lists it, and otherwise completed. No open message at or below {@link #committed}
+ * needs its segment, so retention may delete the segments up to there.
+ *
+ * <pre>
+ * offset   0          1        2          3        4     5
+ * state    completed  waiting  completed  leased   new   new
+ *          ^ committed                    ^ passed
+ * </pre>
+ *
+ * <p>Here a pop has taken 0 to 3, and 1 has failed and waits for its retry. Completing 3 moves no
+ * offset; completing 1 after that moves {@code committed} to 3. If 1 stays open for minutes, it is
+ * a <em>straggler</em>: its row gets a <em>copy</em> of its content, and {@code committed} moves
+ * past it while it is still open.
+ *
+ * <p>Any number of consumers work on a {@code shared} partition at once, as above. In an {@code
+ * ordered} one no message is delivered while an earlier one is leased or waits.
+ *
+ * <p>An open message is in memory ({@link #open}), or <em>offloaded</em>, that is, only in its row:
+ * in {@link #deferred} if it has long to wait, and in {@link #redeliveries} if it is due but no pop
+ * has taken it. It is <em>visible</em> when a pop may take it. The <em>head</em> is the first new
+ * message.
  *
  * <p>{@link #add}, {@link #place} and {@link #close} change a message and its row; {@link #keep}
  * and {@link #release} only move it into and out of memory. Call {@link #settle} after the last
@@ -74,10 +94,13 @@ final class MessageCursor extends GroupCursor {
 
   LookAhead lookAhead; // Null until the queue has had a message with a delay.
 
-  /** {@link #passed} without what the {@link LookAhead} has passed; tells if a seek goes back. */
-  long beforeLookAhead = Long.MAX_VALUE; // None once a pop has passed a message.
+  /**
+   * Where pops had left {@link #passed} when the {@link LookAhead} began to move it; {@code
+   * Long.MAX_VALUE} if a pop has moved it since. A seek counts as going back only below this.
+   */
+  long beforeLookAhead = Long.MAX_VALUE;
 
-  Turns turns = Turns.START; // Whose turn it is among the DueMessages.
+  Turns turns = Turns.START; // Shares pops between retries and other messages; see DueMessages.
 
   long handedOut = -1; // The highest offset that was delivered or set aside; see passed().
 
@@ -154,12 +177,18 @@ final class MessageCursor extends GroupCursor {
     return options().sqs() == null;
   }
 
-  /** Whether long waits are deferred: not in SQS, nor in order, where few messages are open. */
+  /**
+   * Whether a message that has long to wait is offloaded. An ordered partition has few open
+   * messages, and keeps them in memory, as an SQS queue does.
+   */
   boolean defers() {
     return !keepsOrder() && options().sqs() == null;
   }
 
-  /** Whether stragglers get copies. That frees nothing in order, or if completed messages stay. */
+  /**
+   * Whether stragglers get copies, so that retention can delete the completed messages behind them.
+   * An ordered partition has none behind them, and some queues keep completed messages anyway.
+   */
   boolean copiesStragglers() {
     return !ordered && partition.queue.retention().completedSeconds() > 0;
   }
@@ -272,7 +301,7 @@ final class MessageCursor extends GroupCursor {
   @Override
   public long deliverable() {
     long messages = due().isNextInMemory() ? open.visible.size() : 0;
-    if (!isAtOpenLimit) { // All others must be loaded or opened first, which takes capacity.
+    if (!isAtOpenLimit) { // Loading or opening a message takes capacity in the OpenBudget.
       boolean mayRedeliver = redeliveries.count > 0 && (!ordered || due().anyInOrder());
       messages += mayRedeliver ? redeliveries.count : 0;
       messages += deferred.dueCount() + (headDueMicros == 0 && admitsNew() ? undelivered() : 0);
@@ -280,7 +309,10 @@ final class MessageCursor extends GroupCursor {
     return Math.min(messages, concurrencyLeft());
   }
 
-  /** Whether new messages may follow: none offloaded goes first, and in order all are visible. */
+  /**
+   * Whether a pop may take new messages. It may not while an offloaded message must go first, or
+   * while an ordered partition has a message that is leased or waits.
+   */
   boolean admitsNew() {
     return !offloaded().anyBeforeNew() && (!ordered || open.visible.size() == open.size());
   }
@@ -449,8 +481,8 @@ final class MessageCursor extends GroupCursor {
     } else if (message.state() == State.WAITING
         && message.deferred
         && deferred != DeferredMessages.NONE) {
-      // Its row still said deferred, so the last review may have taken it for the next to fall due,
-      // and missed the real one behind it.
+      // The message was in memory while its row still said deferred. So the last review of the rows
+      // may have taken it for the next to fall due, and missed the real next one behind it.
       deferred.reviewSoon();
     }
   }
@@ -546,7 +578,7 @@ final class MessageCursor extends GroupCursor {
     advance();
     charge();
     long at = new CursorSchedule(this).planNext();
-    if (at < wakeupMicros) { // A wakeup that comes too early does no harm, so it is left alone.
+    if (at < wakeupMicros) { // An earlier wakeup is kept, since one too early does no harm.
       Wakeups.cancel(wakeup);
       wakeupMicros = at;
       wakeup = timeouts.wakeupAt(at, this, this::onWakeup);
@@ -666,7 +698,7 @@ final class MessageCursor extends GroupCursor {
 
   // Seeks, retention and deletion.
 
-  /** Applies a seek: passed becomes the new position, and committed follows the messages left. */
+  /** Moves {@code passed} to the new position, and {@code committed} as the open messages allow. */
   @Override
   protected void applySeek(long newCommitted, Seek seek) {
     var move = CursorSeek.of(this, newCommitted, seek);
@@ -707,9 +739,9 @@ final class MessageCursor extends GroupCursor {
   /** After retention or new options: closes messages that have neither segment nor copy. */
   @Override
   public void reconsider() {
-    ordered =
-        options().delivery().keepsOrderIn(partition.name); // Begins only while no message is open.
-    var message = open.after(committed()); // Those up to there have copies.
+    // ModeChanges lets a partition become ordered only while none of its messages is open.
+    ordered = options().delivery().keepsOrderIn(partition.name);
+    var message = open.after(committed()); // Open messages up to committed have copies.
     while (message != null && message.offset < partition.firstOffset()) {
       close(message);
       message = open.after(message.offset);

@@ -396,7 +396,8 @@ final class MessageOffer implements Basket.Offer {
   private End addNew() {
     openingsLeft = available();
     if (!autoAck && basket.coming() > 0 && openingsLeft <= basket.coming()) {
-      // What is coming from the pop's other reads may use up the capacity; a later try will know.
+      // The pop's reads in other partitions may bring enough messages to use up the capacity. It
+      // tries this partition again once they have ended.
       basket.closeBefore(cursor);
       return End.STOP;
     }
@@ -486,7 +487,8 @@ final class MessageOffer implements Basket.Offer {
       headDueMicros = delayed.dueMicros;
       return false;
     }
-    boolean fitsMemory = // What the tenant could still open must exceed what it would then hold.
+    // Waiting messages may fill only half of the tenant's capacity, which leaves room for leases.
+    boolean fitsMemory =
         setAside.size() < Limits.BATCH_MAX
             && openingsLeft - 1 > budget.held(cursor.group) + basket.opening() + setAside.size();
     boolean waitsLong = MessageCursor.waitsLong(delayed, now);

@@ -15,7 +15,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * {@code Head} here, and unlike the head elsewhere in this package it may be an open message.
  */
 record MessageStatus(MessageCursor cursor) implements CursorStatus {
-  /** A job that keeps failing stays behind while others complete, so it is among the first. */
+  /** Bounds the search for a failing job. Others complete around it, so it has a low offset. */
   private static final int SEARCHED_MAX = 256;
 
   @Override
@@ -127,7 +127,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
         message.deliveries,
         message.failures,
         /* retryInNanos= */ awaitsRetry(message) ? leftNanos : 0,
-        // When a postponement ends. Only a postponed message was delivered and yet counts 0.
+        // When a postponement ends. Only postponing leaves a delivered message with 0 deliveries.
         message.deliveries == 0 && message.wasDelivered() ? message.dueMicros : 0,
         cursor.isLimited());
   }

@@ -233,8 +233,9 @@ final class OffloadedRedeliveries {
     }
     Runnable next =
         () -> {
-          cursor.offloaded().offloadVisible(); // Or the batches would pile up in memory.
-          // Not this object, which the cursor may have dropped while it was empty.
+          cursor.offloaded().offloadVisible(); // Keeps the batches from piling up in memory.
+          // The cursor may have replaced this object while it was empty, so ask for the present
+          // one.
           cursor.redeliveries().seekCopies(seek, copies.getLast() + 1, then);
           cursor.settle();
         };

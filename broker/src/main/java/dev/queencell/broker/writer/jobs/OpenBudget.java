@@ -48,7 +48,7 @@ public final class OpenBudget {
 
   private static final int RETRY_CURSORS = 64; // Of each group, in one retry.
 
-  /** About 2,000 small messages at once, and 20,000 a second. */
+  /** Throttles deferrals to about 2,000 small messages at once, and 20,000 a second. */
   private static final int DEFERRAL_BURST_BYTES = 768 * 1024;
 
   private static final int DEFERRAL_BYTES_PER_SECOND = 10 * DEFERRAL_BURST_BYTES;
@@ -81,7 +81,9 @@ public final class OpenBudget {
 
   private final Elsewhere elsewhere;
 
-  private final Budget<UUID> open; // Counts messages. No tenant may hold more than stays free.
+  /** Counts open messages. A tenant may hold at most as many as the budget then has free. */
+  private final Budget<UUID> open;
+
   private final Map<UUID, Account> accounts = new HashMap<>();
 
   private static final class Account {

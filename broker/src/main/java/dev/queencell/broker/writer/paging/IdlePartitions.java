@@ -42,7 +42,7 @@ public final class IdlePartitions implements Activity {
   private static final int IDLE_REVIEWS = 3; // In a row, before a partition leaves.
   private static final int IDLE_REVIEWS_IF_RECURRING = 12;
 
-  /** This many partitions leave beyond the excess, so that few commits have to page out. */
+  /** A page-out takes this many more partitions than it must, so that few commits need one. */
   private static final int EXCESS_MARGIN = 128;
 
   private static final int STEP_VISITS_MAX = 2_000; // Bounds the time of one pass.

@@ -16,22 +16,39 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Runs an asynchronous action (a {@link Turn}) on a queue's partitions, a few at a time, and pages
- * them in as needed. {@code JobHandover} uses it for backfills, which also give a group the jobs
- * that it inherits, and for requeues. This class is separate from the walks of {@code Walks}.
+ * Runs an action of many steps (a {@link Turn}) on a queue's partitions, a few at a time. A large
+ * queue has most partitions <em>paged out</em>, that is, only in the database, and the walk pages
+ * those in as it goes. {@code JobHandover} uses it to give a group the jobs that only other groups'
+ * rows hold, and to save such jobs before their group is deleted. {@link Walks} is unrelated.
  *
- * <p>Partitions in memory come first, then, page by page, the paged-out ones with delayed or
- * deferred messages. Pages omit what is in memory, so the walk hears of every page-in, whichever
- * request causes it, and keeps the partition there until its turn is over. So none is missed.
+ * <p><b>Invariant.</b> Each wanted partition that has not had its turn is in {@link #waiting}, or
+ * is paged out and lies in a page that has yet to be read. A partition in {@link #waiting} or
+ * {@link #current} stays in memory. So none is missed, although other requests page partitions in
+ * and out during the walk.
+ *
+ * <p>For example, a walk begins with A in memory, and B and C paged out:
+ *
+ * <ol>
+ *   <li>A has its turn. Meanwhile a push pages in B, so no page will list B any more. But every
+ *       page-in calls {@link #beforePageIn}, which adds B to {@link #waiting}.
+ *   <li>B has its turn, and A is paged out.
+ *   <li>Nothing waits, so the walk reads a page, which lists A and C. A's row has a later
+ *       <em>epoch</em> than the walk's start, which shows that it was in memory since. So only C is
+ *       paged in, and has its turn.
+ * </ol>
+ *
+ * <p>The pages list only partitions with delayed or deferred messages. A partition gets a second
+ * turn only if the group seeks in it during the first.
  */
 public final class PartitionWalk {
   /** How many idle partitions the walk may add once the queue admits no further page-ins. */
   private static final int SPARE_PARTITIONS = 1_024;
 
-  /** Small partitions have their turns together, and so share commits, up to this weight. */
+  /** Bounds the estimated work of the turns that run together, and so share commits. */
   private static final int WEIGHT_MAX = 1_024;
 
-  private static final int TURNS_MAX = 32; // At a time, which sets the least weight of a turn.
+  private static final int TURNS_MAX =
+      32; // At a time; each weighs at least its share of WEIGHT_MAX.
   private static final long RETRY_MICROS = 100_000;
 
   public interface Turn {
@@ -67,7 +84,7 @@ public final class PartitionWalk {
    */
   private long pagedOutSkippedUntilMicros;
 
-  /** No page is read while the queue has more idle partitions in memory. */
+  /** The walk reads no page while the queue has more idle partitions than this in memory. */
   private int idleMax = Integer.MAX_VALUE;
 
   private Predicate<Partition> isWantedIfPagedOut = _ -> false; // Until addPagedOut.

@@ -207,7 +207,7 @@ public record Walks(
             case DISUSE, LONG_DISUSE -> partition.openCount() == 0;
           };
       if (isDue && rule == Expiry.DISUSE && isSpared(partition)) {
-        paged.rewind(Expiry.LONG_DISUSE, position.micros()); // That later scan comes back to it.
+        paged.rewind(Expiry.LONG_DISUSE, position.micros()); // That rule's scan must visit it.
       } else if (isDue) {
         pageIn.take(partition);
         paged.expiring.add(partition);

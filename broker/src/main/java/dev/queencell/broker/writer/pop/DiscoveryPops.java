@@ -223,7 +223,7 @@ public final class DiscoveryPops {
     collect(found, claims, parked);
     if (server.serve(claims)) {
       found.offering.forEach(queue -> queue.servedAs(++lastServingNumber));
-    } else if (pop.reads.haveBegun()) { // It waits for reads, and its next try skips the same.
+    } else if (pop.reads.haveBegun()) { // Its try after the reads skips the same groups.
       pop.reads.skipped = found.skipped;
     } else if (mayTrySkipped) {
       // The reads have brought nothing, so the pop tries the skipped groups after all. This recurs

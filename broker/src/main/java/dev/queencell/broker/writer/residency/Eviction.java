@@ -204,7 +204,7 @@ public final class Eviction {
       tenants.become(draining.id, Tenant.State.DRAINING, null);
       drainsUntilMicros = now + TURN_MICROS;
     }
-    unloader.endLongPolls(draining.id); // They would keep it at work.
+    unloader.endLongPolls(draining.id); // A waiting pop would keep the tenant loaded.
     if (!unloader.isAtWork(draining.id)) {
       leaving.put(draining.id, new ArrayList<>());
       draining = null;

@@ -41,8 +41,9 @@ public final class EndedLeases {
     }
     var earlier = byCursor.getOrDefault(cursor, List.of());
     if (!lease.hasTransactions()) {
-      // Its consumer most likely acknowledges only each batch's last message, and sends no more.
-      // So keep it only if the cursor has no other, and three quarters of the budget are free.
+      // No transaction has used this lease, so a late one is unlikely: its consumer probably
+      // acknowledges only each batch's last message. Keep the lease only if the cursor has no other
+      // ended one, and three quarters of the budget are free.
       if (!earlier.isEmpty() || budget.freeBytes() < budget.budgetBytes() * 3 / 4) {
         return;
       }
