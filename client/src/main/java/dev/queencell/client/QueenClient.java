@@ -420,43 +420,9 @@ public final class QueenClient implements Sender, JobStates {
     return new Consumption(handlers.ofMessages(settings, codec, handler));
   }
 
-  /** The same with a {@linkplain Consumption.Settings#withTimeLimit time limit}. */
-  public <T extends @Nullable Object> Consumption consume(
-      Consumption.Settings settings,
-      @Nullable Duration timeLimit,
-      Codec<T> codec,
-      Message.Handler<T> handler) {
-    return consume(settings.withTimeLimit(timeLimit), codec, handler);
-  }
-
-  /** The same with a {@linkplain Consumption.Settings#withMaxOverdue bound on overdue handlers}. */
-  public <T extends @Nullable Object> Consumption consume(
-      Consumption.Settings settings,
-      @Nullable Duration timeLimit,
-      int maxOverdue,
-      Codec<T> codec,
-      Message.Handler<T> handler) {
-    return consume(settings.withMaxOverdue(maxOverdue), timeLimit, codec, handler);
-  }
-
   /** Starts a worker whose handler takes the messages of a pop together. */
   public Consumption consume(Consumption.Settings settings, Consumption.Handler handler) {
     return new Consumption(handlers.of(settings, handler, false));
-  }
-
-  /** The same with a time limit for each batch. */
-  public Consumption consume(
-      Consumption.Settings settings, @Nullable Duration timeLimit, Consumption.Handler handler) {
-    return consume(settings.withTimeLimit(timeLimit), handler);
-  }
-
-  /** The same with a bound on overdue handlers. */
-  public Consumption consume(
-      Consumption.Settings settings,
-      @Nullable Duration timeLimit,
-      int maxOverdue,
-      Consumption.Handler handler) {
-    return consume(settings.withMaxOverdue(maxOverdue), timeLimit, handler);
   }
 
   /**

@@ -85,7 +85,9 @@ class MisbehavingJobIT {
     queue(SHARED.retryLimit(0), "a", "b");
     try (var _ =
         queen.consume(
-            settings, Duration.ofMillis(100), Codec.TEXT, _ -> never.acquireUninterruptibly())) {
+            settings.withTimeLimit(Duration.ofMillis(100)),
+            Codec.TEXT,
+            _ -> never.acquireUninterruptibly())) {
       assertEquals(
           2, errorsAtTheEnd().stream().filter(text -> text.contains("time limit")).count());
     }
@@ -103,7 +105,7 @@ class MisbehavingJobIT {
           never.acquireUninterruptibly(calls.incrementAndGet() == 1 ? 1 : 0);
           done.add(job.payload());
         };
-    try (var loop = queen.consume(settings, SHORT, Codec.TEXT, handler)) {
+    try (var loop = queen.consume(settings.withTimeLimit(SHORT), Codec.TEXT, handler)) {
       Await.until("all are done", () -> done.size() == 3);
       assertTrue(never.hasQueuedThreads() && loop.pollFailure().isEmpty());
     }
@@ -118,7 +120,7 @@ class MisbehavingJobIT {
           begun.incrementAndGet();
           never.acquireUninterruptibly();
         };
-    try (var loop = queen.consume(settings, SHORT, Codec.TEXT, handler)) {
+    try (var loop = queen.consume(settings.withTimeLimit(SHORT), Codec.TEXT, handler)) {
       Await.until("the loop stands still", () -> loop.pollFailure().isPresent());
       Await.until("two jobs have failed", () -> queen.depth("q", "").pending() == 1);
       assertEquals(2, begun.get());
@@ -133,7 +135,10 @@ class MisbehavingJobIT {
     queue(SHARED.retryLimit(0), "a", "b");
     try (var log = new LibraryLog();
         var loop =
-            queen.consume(settings, SHORT, 0, Codec.TEXT, _ -> never.acquireUninterruptibly())) {
+            queen.consume(
+                settings.withTimeLimit(SHORT).withMaxOverdue(0),
+                Codec.TEXT,
+                _ -> never.acquireUninterruptibly())) {
       Await.until("the first job has failed", () -> queen.depth("q", "").pending() == 1);
       assertTrue(loop.pollFailure().orElseThrow().getMessage().contains("hang"));
       Await.until("it is logged", () -> log.count("all 1 handlers of queue q hang") == 1);
@@ -157,7 +162,9 @@ class MisbehavingJobIT {
           }
           ended.add(job.payload());
         };
-    try (var loop = queen.consume(settings.withThreads(2), SHORT, 0, Codec.TEXT, handler)) {
+    try (var loop =
+        queen.consume(
+            settings.withThreads(2).withTimeLimit(SHORT).withMaxOverdue(0), Codec.TEXT, handler)) {
       Await.until(
           "the next job is leased",
           () -> queen.depth("q", "").equals(new QueueDepth(1, 1, Map.of("p", 1L))));
@@ -183,7 +190,7 @@ class MisbehavingJobIT {
             handled.add(batch.getFirst().partition());
           }
         };
-    try (var loop = queen.consume(settings, SHORT, 0, handler)) {
+    try (var loop = queen.consume(settings.withTimeLimit(SHORT).withMaxOverdue(0), handler)) {
       Await.until("the batch is overdue", () -> loop.pollFailure().isPresent());
       never.release();
       Await.until("both are handled", () -> handled.size() == 2);
@@ -199,7 +206,7 @@ class MisbehavingJobIT {
           never.acquireUninterruptibly(batch.size() - 1);
           attempts.add(batch.getFirst().deliveryAttempt());
         };
-    try (var _ = queen.consume(settings, SHORT, handler)) {
+    try (var _ = queen.consume(settings.withTimeLimit(SHORT), handler)) {
       Await.until("both are handled", () -> attempts.size() == 2);
       assertTrue(attempts.stream().allMatch(attempt -> attempt > 1), attempts::toString);
     }
@@ -317,7 +324,8 @@ class MisbehavingJobIT {
   void aStopWithALimitGivesTheRunningJobBack(boolean hasTimeLimit) throws InterruptedException {
     queue(SHARED.retryLimit(0), "a");
     try (var loop =
-        queen.consume(settings, hasTimeLimit ? LONG : null, Codec.TEXT, _ -> never.acquire())) {
+        queen.consume(
+            settings.withTimeLimit(hasTimeLimit ? LONG : null), Codec.TEXT, _ -> never.acquire())) {
       Await.until("the handler hangs", never::hasQueuedThreads);
       loop.close(Duration.ZERO);
       Await.until("the handler is interrupted", () -> !never.hasQueuedThreads());
