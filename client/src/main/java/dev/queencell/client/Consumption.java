@@ -19,8 +19,8 @@ import org.slf4j.event.Level;
  * slow handler keeps its messages and a dead process loses them.
  *
  * <p>A handler of single messages gets the messages of a pop in parallel. If its jobs are short,
- * the loop prefetches about 20 ms of work for each thread, and gives back a job that has waited 100
- * ms; see {@link Settings#withBatch}. Acks go with the next pop, or alone if none leaves soon.
+ * the loop prefetches them, and gives back those that wait too long; see {@link
+ * Settings#withBatch}. Acks go with the next pop, or alone if none leaves soon.
  *
  * <p>Handlers and renewals run on platform threads. Nothing preempts a virtual thread, so CPU-bound
  * handlers would starve the renewals, and each other.
@@ -116,10 +116,11 @@ public final class Consumption implements AutoCloseable {
     }
 
     /**
-     * The most messages that one pop takes; 1 turns prefetching off. On a {@code span} queue their
-     * acks are sent together, so a crash repeats up to this many. By default a handler of batches
-     * gets 200, and a pop takes 10 messages of a partition that keeps order, or more if they are
-     * short jobs.
+     * How many messages a pop takes for a handler of batches, 200 by default, or of a partition
+     * that keeps order, 10 by default. For a handler of single messages, a pop takes at least one
+     * for each idle thread, and fewer than this many are prefetched, so 1 turns prefetching off. On
+     * a {@code span} queue a partition's acks are sent together, so a crash repeats up to this
+     * many.
      */
     public Settings withBatch(int messages) {
       return new Settings(

@@ -6,7 +6,7 @@ import dev.queencell.client.internal.work.PopQuery;
 /**
  * A request to pop (receive) messages, in one of three forms: from a queue ({@link #fromQueue}),
  * from one partition ({@link #fromPartition}) or from whatever queues match a namespace and task
- * ({@link #discover}). Build it once and send it often: the request line is made once. Immutable.
+ * ({@link #discover}). Immutable.
  */
 public final class PopRequest {
   final PopQuery query;
@@ -37,8 +37,7 @@ public final class PopRequest {
 
   /** For a consumer group; without one, the default group (queue mode) is used. */
   public PopRequest group(String name) {
-    var target = query.with("consumerGroup", name).target();
-    return new PopRequest(new PopQuery(target, query.queue(), name, query.waitMs()));
+    return new PopRequest(query.withGroup(name));
   }
 
   /**
@@ -46,12 +45,12 @@ public final class PopRequest {
    * conflation.
    */
   public PopRequest batch(int messages) {
-    return with("batch", messages);
+    return new PopRequest(query.withSize(Math.max(1, messages), query.partitions()));
   }
 
   /** At most this many partitions. */
   public PopRequest partitions(int count) {
-    return with("partitions", count);
+    return new PopRequest(query.withSize(query.batch(), Math.max(1, count)));
   }
 
   /** Waits up to this long for a message; the HTTP timeout grows with it. */
@@ -61,7 +60,7 @@ public final class PopRequest {
 
   /** Commits inside the pop: at most once, nothing to ack. */
   public PopRequest autoAck() {
-    return with("autoAck", "true");
+    return new PopRequest(query.withAutoAck());
   }
 
   /** A lease other than the queue's own. */
@@ -90,7 +89,7 @@ public final class PopRequest {
   }
 
   private static PopRequest at(String path, String queue) {
-    return new PopRequest(new PopQuery("/api/v1/pop" + path, queue, "", 0));
+    return new PopRequest(new PopQuery("/api/v1/pop" + path, queue, "", false, 0, 0, 0));
   }
 
   private PopRequest with(String name, Object value) {

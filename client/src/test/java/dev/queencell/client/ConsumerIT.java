@@ -19,7 +19,6 @@ import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -217,18 +216,10 @@ class ConsumerIT {
         };
     try (var _ =
         queen.consume(Consumption.Settings.of("q", "g").withThreads(8), NUMBERS, handler)) {
-      Await.until("all threads are idle", () -> idleThreads() == 8);
       queen.push(batch);
       begun.await();
     }
-    // The first pop takes one message, and finds the mode.
-    assertEquals(2, Set.copyOf(leases).size());
-  }
-
-  private static long idleThreads() {
-    return Thread.getAllStackTraces().values().stream()
-        .filter(stack -> Arrays.toString(stack).contains("JobScheduler.next("))
-        .count();
+    assertEquals(1, Set.copyOf(leases).size());
   }
 
   @Test

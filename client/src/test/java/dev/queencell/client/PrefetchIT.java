@@ -87,7 +87,7 @@ class PrefetchIT {
     send(30, _ -> null);
     workOff(cause.equals("batch") ? SETTINGS.withBatch(1) : SETTINGS, 30);
     assertEquals(1, largestPop());
-    assertEquals(0, way.count("wait=false"));
+    assertEquals(way.count("/api/v1/pop/"), way.count("wait=true"));
   }
 
   /** Whether the response that has brought a job also has the job after it. */

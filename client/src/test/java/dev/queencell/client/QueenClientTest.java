@@ -160,8 +160,8 @@ class QueenClientTest {
 
       assertEquals(
           List.of(
-              "GET /api/v1/pop/queue/a%2Bb%20c?consumerGroup=g%26h&batch=50&partitions=3"
-                  + "&wait=true&timeout=1&subscriptionMode=all",
+              "GET /api/v1/pop/queue/a%2Bb%20c?consumerGroup=g%26h&subscriptionMode=all"
+                  + "&batch=50&partitions=3&wait=true&timeout=1",
               "GET /api/v1/pop/queue/q/partition/p%20%C3%A9?autoAck=true&leaseSeconds=9",
               "GET /api/v1/pop?namespace=ns"),
           server.seen().stream().map(ScriptedServer.Seen::line).toList());

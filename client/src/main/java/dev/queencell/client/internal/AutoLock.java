@@ -16,6 +16,10 @@ public final class AutoLock implements AutoCloseable {
     return lock.newCondition();
   }
 
+  public boolean hasWaiters(Condition condition) {
+    return lock.hasWaiters(condition);
+  }
+
   @Override
   public void close() {
     lock.unlock();

@@ -61,13 +61,8 @@ public record PopResponse(Rows rows, String queue, String group) {
     return rows.bytes.length;
   }
 
-  /** A pop may mix modes: {@code SPAN} if any message has it, else {@code SHARED} if any has. */
-  public DeliveryMode mode() {
-    var mode = DeliveryMode.ORDERED;
-    for (int i = 0; i < size() && mode != DeliveryMode.SPAN; i++) {
-      var own = new MessageRow(this, i).delivery();
-      mode = own == DeliveryMode.ORDERED ? mode : own;
-    }
-    return mode;
+  /** Judges by the first message, since only a pop by namespace or task can mix modes. */
+  public boolean hasSpans() {
+    return new MessageRow(this, 0).delivery() == DeliveryMode.SPAN;
   }
 }

@@ -6,40 +6,43 @@ import dev.queencell.client.internal.json.AckBody;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
-import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
+import java.util.Set;
 import java.util.concurrent.locks.Condition;
-import java.util.function.LongSupplier;
 
 /**
- * Holds a worker's acks for its next pop, and sends them alone if no pop takes them soon.
+ * Holds a worker's acks for its next pop, and sends them alone if no pop leaves soon.
  *
- * <p>While all pollers are in long polls no pop will come, so an ack leaves at once, and those that
- * arrive during its request share the next one. Near the rate limit they are collected first. The
- * acks of a partition arrive in order, so that a crash repeats no job without the jobs after it.
+ * <p>Those of a run never overtake each other, so a crash repeats no job without the jobs after it.
  * The sender's thread starts with the first ack. Thread-safe.
  */
 final class AckSender {
-  /** Handlers wait at this bound, and so stop taking messages that they can't ack. */
+  /** No pop leaves beyond this bound, so a worker takes no jobs that it can't ack. */
   private static final int WAITING_MAX = 500;
 
-  private static final long LINGER_MS = 50;
+  /** A lane whose acks keep their order. */
+  static final class Run {
+    private boolean hasEnded;
+  }
 
   /**
-   * Acks of one lease that are sent in the same request.
+   * Acks of one lane that are sent in the same request.
    *
-   * @param settles how many messages of the lease need no renewal after that request
-   * @param hasSuccessors whether acks of the same partition may follow
+   * @param settles how many jobs of the lease need no renewal after that request
+   * @param run null for a lone job without order
    */
-  record Acks(List<HandlerVerdict> verdicts, Renewal lease, int settles, boolean hasSuccessors) {}
+  record Acks(
+      List<HandlerVerdict> verdicts, Renewal lease, int settles, Run run, boolean endsLane) {}
 
   /** The acks of one request. */
   final class Load {
     final AckBody batch = new AckBody(group);
     private final List<Acks> taken = new ArrayList<>();
     private final List<Renewal> leaseByIndex = new ArrayList<>();
-    private boolean hasSuccessors;
+
+    /** Those of which further acks may follow. */
+    private final Set<Run> openRuns = new HashSet<>();
 
     /** False, and nothing added, if the request would grow beyond this size. */
     private boolean add(Acks acks, int bytesMax) {
@@ -48,7 +51,7 @@ final class AckSender {
       }
       taken.add(acks);
       leaseByIndex.addAll(Collections.nCopies(batch.size() - leaseByIndex.size(), acks.lease));
-      hasSuccessors |= acks.hasSuccessors;
+      var ignored = acks.endsLane ? openRuns.remove(acks.run) : openRuns.add(acks.run);
       return true;
     }
 
@@ -71,108 +74,105 @@ final class AckSender {
     private void end() {
       settle();
       try (var _ = lock.acquire()) {
-        isBlocked &= !hasSuccessors;
-        if (!waiting.isEmpty()) {
+        if (unconfirmed.removeAll(openRuns)) {
           due.signal();
         }
-        left.signalAll();
       }
     }
   }
 
-  /** A pop, and the acks that it carries, which may be none. */
-  record Ride(PopQuery pop, Load acks) {}
+  /** The acks that a pop carries, which may be none, and whether it is a long poll. */
+  record Ride(Load acks, boolean waits) {}
 
   private final String group;
+  private final Rules rules;
   private final AckRetries retries;
-  private final ThreadFactory threads;
-  private final LongSupplier pauseMs;
   private final AutoLock lock = new AutoLock();
   private final Condition due = lock.newCondition();
   private final Condition left = lock.newCondition();
   private final ArrayDeque<Acks> waiting = new ArrayDeque<>();
-  private long waitingSinceNanos;
 
-  /** The pollers that can carry acks, and are not in a long poll. */
+  /** The open runs of the requests in flight. */
+  private final Set<Run> unconfirmed = new HashSet<>();
+
+  private long dueNanos;
+
+  /** The pollers that are not in a long poll. */
   private int carriers;
 
-  /** A request is in flight that no later one may overtake. */
-  private boolean isBlocked;
-
-  private boolean isUrgent;
   private boolean running;
   private boolean sending;
   private boolean finishing;
 
-  /**
-   * @param carriers how many pollers call {@link #board}; 0 if their pops can't carry acks
-   * @param pauseMs how long acks are collected for the sake of the rate limit
-   */
-  AckSender(
-      String group, AckRetries retries, int carriers, ThreadFactory threads, LongSupplier pauseMs) {
+  AckSender(String group, Rules rules, AckRetries retries, int pollers) {
     this.group = group;
+    this.rules = rules;
     this.retries = retries;
-    this.carriers = carriers;
-    this.threads = threads;
-    this.pauseMs = pauseMs;
-  }
-
-  /** Like {@link #add}, but first waits while the queue of acks is full. */
-  void put(Acks acks) {
-    try (var _ = lock.acquire()) {
-      while (waiting.size() >= WAITING_MAX) {
-        left.awaitUninterruptibly();
-      }
-      add(acks);
-    }
+    carriers = pollers;
   }
 
   /** Queues acks; their lease is notified once their request has ended, successfully or not. */
   void add(Acks acks) {
     try (var _ = lock.acquire()) {
+      if (acks.run != null) {
+        acks.run.hasEnded = acks.endsLane;
+      }
+      if (acks.verdicts.isEmpty()) {
+        acks.lease.settled(acks.settles);
+        return;
+      }
       if (!running) {
-        threads.newThread(this::run).start();
+        new LoopThread(this::run, "queen-acks").start();
         running = true;
       }
-      waiting.add(acks);
-      if (waiting.size() == 1) {
-        waitingSinceNanos = System.nanoTime();
-        due.signal();
-      } else if (waiting.size() >= WAITING_MAX) {
+      double ms = rules.ackDelayMs(acks.run != null, acks.endsLane, carriers == 0);
+      if (waiting.isEmpty() || ms == 0) {
+        dueNanos = System.nanoTime() + (long) (ms * 1e6);
         due.signal();
       }
+      waiting.add(acks);
     }
   }
 
-  /** Sends the waiting acks without waiting for a pop. */
+  /** Sends the waiting acks without waiting for a pop, unless the rate limit is near. */
+  void hurry() {
+    if (rules.pauseMs() == 0) {
+      flush();
+    }
+  }
+
   void flush() {
     try (var _ = lock.acquire()) {
-      if (!waiting.isEmpty()) {
-        isUrgent = true;
-        due.signal();
-      }
+      dueNanos = System.nanoTime();
+      due.signal();
     }
   }
 
   /** Gives a pop the waiting acks that fit. Call {@link #arrived} when its request has ended. */
-  Ride board(PopQuery pop) {
+  Ride board(Rules.Pop pop, PopQuery query) {
     try (var _ = lock.acquire()) {
-      var load = take(pop.carriesAcks() ? PopQuery.BODY_BYTES_MAX : 0);
-      flush();
-      boolean mayWait =
-          !load.hasSuccessors && load.batch.sizeBytes() <= PopQuery.WAITING_BODY_BYTES_MAX;
-      var sent = mayWait ? pop : pop.withoutWait();
-      if (sent.waitMs() > 0) {
+      while (waiting.size() > WAITING_MAX) {
+        flush();
+        left.awaitUninterruptibly();
+      }
+      var load = take(query.carriesAcks() ? PopQuery.BODY_BYTES_MAX : 0, pop.carriesOpenRuns());
+      // The idle handlers may be waiting for the partitions of those that are left.
+      if (pop.idle() > 0 && waiting.stream().anyMatch(Acks::endsLane)) {
+        hurry();
+      }
+      boolean mayWait = rules.mayWait(pop, load.batch.sizeBytes(), !load.openRuns.isEmpty());
+      var ride = new Ride(load, mayWait && query.waitMs() > 0);
+      if (ride.waits) {
         carriers--;
         load.settle(); // The cell applies the acks before the pop waits, so they need no renewal.
       }
-      return new Ride(sent, load);
+      return ride;
     }
   }
 
   void arrived(Ride ride) {
     try (var _ = lock.acquire()) {
-      carriers += ride.pop.waitMs() > 0 ? 1 : 0;
+      carriers += ride.waits ? 1 : 0;
     }
     ride.acks.end();
   }
@@ -193,7 +193,7 @@ final class AckSender {
   void finish() {
     try (var _ = lock.acquire()) {
       finishing = true;
-      due.signal();
+      flush();
       while (running) {
         left.awaitUninterruptibly();
       }
@@ -213,15 +213,15 @@ final class AckSender {
       sending = false;
       left.signalAll();
       while (!(finishing && waiting.isEmpty())) {
-        long nanos = waiting.isEmpty() || isBlocked ? Long.MAX_VALUE : lingerLeftNanos();
-        if (nanos <= 0) {
-          sending = true;
-          return take(Integer.MAX_VALUE);
+        long nanos = dueNanos - System.nanoTime();
+        sending = nanos <= 0 && waiting.stream().anyMatch(acks -> !unconfirmed.contains(acks.run));
+        if (sending) {
+          return take(Integer.MAX_VALUE, true);
         }
         try {
-          var ignored = due.awaitNanos(nanos);
+          var ignored = due.awaitNanos(nanos > 0 ? nanos : Long.MAX_VALUE);
         } catch (InterruptedException e) {
-          isUrgent = true;
+          flush();
         }
       }
       running = false;
@@ -230,21 +230,19 @@ final class AckSender {
     }
   }
 
-  private long lingerLeftNanos() {
-    if (finishing || waiting.size() >= WAITING_MAX) {
-      return 0;
-    }
-    long ms = Math.max(pauseMs.getAsLong(), carriers > 0 && !isUrgent ? LINGER_MS : 0);
-    return waitingSinceNanos + TimeUnit.MILLISECONDS.toNanos(ms) - System.nanoTime();
-  }
-
-  private Load take(int bytesMax) {
+  private Load take(int bytesMax, boolean takesOpenRuns) {
     var load = new Load();
-    while (!isBlocked && !waiting.isEmpty() && load.add(waiting.element(), bytesMax)) {
-      waiting.remove();
+    for (var each = waiting.iterator(); each.hasNext(); ) {
+      var acks = each.next();
+      var run = acks.run;
+      if (run == null || (!unconfirmed.contains(run) && (takesOpenRuns || run.hasEnded))) {
+        if (!load.add(acks, bytesMax)) {
+          break;
+        }
+        each.remove();
+      }
     }
-    isBlocked |= load.hasSuccessors;
-    isUrgent &= !waiting.isEmpty();
+    unconfirmed.addAll(load.openRuns);
     left.signalAll();
     return load;
   }

@@ -4,7 +4,6 @@ import dev.queencell.client.AckStatus;
 import dev.queencell.client.DeliveryMode;
 import dev.queencell.client.PermanentFailureException;
 import dev.queencell.client.PostponeException;
-import dev.queencell.client.internal.json.AckBody;
 import java.io.Serial;
 import java.util.HashSet;
 import java.util.List;
@@ -18,7 +17,7 @@ import java.util.function.Consumer;
  * Passes the messages of one pop to a handler, and reports the ack status of each, so that only a
  * message on which the handler failed uses up a retry. In a queue that keeps order, a failure stops
  * the processing of its partition, whose later messages are redelivered; other partitions continue.
- * Used by one thread, except for {@link #giveBackRestTo}.
+ * Used by one thread, except for {@link #giveBackRest}.
  */
 final class Delivery {
   /**
@@ -116,15 +115,15 @@ final class Delivery {
     }
   }
 
-  /** Gives back the message whose handler still runs, and those that would follow it. */
-  void giveBackRestTo(AckBody acks) {
+  /** Gives back the messages that have no verdict yet, even one whose handler still runs. */
+  void giveBackRest() {
     var spans = new HashSet<>(ended);
     for (var message : messages.subList(judged, messages.size())) {
       // In a span, one ack returns the later messages, and a second would complete the earlier.
       if (leased
           && !message.isCompleted()
           && (message.delivery() != DeliveryMode.SPAN || spans.add(message.partitionId()))) {
-        acks.giveBack(message);
+        report(message, AckStatus.RETRY, null);
       }
     }
   }

@@ -12,8 +12,7 @@ public final class Drain {
 
   public static void run(WorkerSettings settings) {
     var requests = new ConsumerRequests(settings.requests());
-    var pop = settings.pop().withDefaultBatch(JobScheduler.BATCH);
-    var poll = pop.ofWorker(settings.leaseSeconds()).waitUpTo(WAIT_MS);
+    var poll = settings.pop().ofWorker(settings.leaseSeconds(), Rules.RUN_JOBS).waitUpTo(WAIT_MS);
     var assertions = new ArrayList<AssertionError>();
     Consumer<RuntimeException> onFailure =
         failure -> {
@@ -29,7 +28,7 @@ public final class Drain {
       var verdicts = new ArrayList<HandlerVerdict>();
       new Delivery(jobs, settings.handler(), settings.jobFailure(), onFailure, verdicts::add)
           .oneByOne(() -> !assertions.isEmpty());
-      var acks = HandlerVerdict.acksOf(pop.group(), verdicts);
+      var acks = HandlerVerdict.acksOf(poll.group(), verdicts);
       boolean isAcked = acks.size() == 0 || requests.ack(acks).allSucceeded();
       if (!assertions.isEmpty()) {
         throw assertions.getFirst();

@@ -40,8 +40,12 @@ record HandlerVerdict(Job message, AckStatus status, Throwable error) {
     return !message.isCompleted();
   }
 
-  void addTo(AckBody acks) {
-    if (status == AckStatus.RETRY && error == null) {
+  boolean isGiveBack() {
+    return status == AckStatus.RETRY && error == null;
+  }
+
+  private void addTo(AckBody acks) {
+    if (isGiveBack()) {
       acks.giveBack(message);
     } else if (status == AckStatus.RETRY && error instanceof PostponeException postponed) {
       acks.postpone(message, postponed.delay());

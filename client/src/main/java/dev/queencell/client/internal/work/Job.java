@@ -14,6 +14,7 @@ public final class Job extends MessageRow {
   private final List<Job> ofPop;
   private final BooleanSupplier isStopping;
   private volatile boolean isCompleted;
+  private volatile boolean isJudged;
 
   /** How long {@link #complete} took, once it has ended; null before it begins. */
   private volatile CompletableFuture<Long> completeNanos;
@@ -61,6 +62,20 @@ public final class Job extends MessageRow {
   public void noteCompleted() {
     var covered = ofPop.subList(delivery() == DeliveryMode.SPAN ? 0 : index, index + 1);
     covered.stream().filter(this::samePartition).forEach(job -> job.isCompleted = true);
+  }
+
+  boolean isCompleting() {
+    return completeNanos != null && !completeNanos.isDone();
+  }
+
+  /** Records that its ack, if it needs one, is about to be sent. */
+  void noteJudged() {
+    isJudged = true;
+  }
+
+  /** Whether an ack may have reached the cell, so that a renewal need not find the job. */
+  boolean isSettling() {
+    return isJudged || isCompleting() || isCompleted;
   }
 
   /** Whether its handler has completed it, so that it needs no ack. */

@@ -1,56 +1,71 @@
 package dev.queencell.client.internal.work;
 
-import dev.queencell.client.DeliveryMode;
 import dev.queencell.client.internal.AutoLock;
-import dev.queencell.client.internal.json.PopResponse;
-import dev.queencell.client.internal.work.JobBuffer.Lane;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
-import java.util.function.LongConsumer;
+import java.util.function.BooleanSupplier;
 
 /**
- * Passes lanes from a worker's {@link Poller} to its handler threads, and decides when the next pop
- * leaves and how much it takes.
- *
- * <p>A pop takes what the idle threads can start, and what {@link Prefetch} allows beyond that. So
- * no job waits here for long while another process is free. Whether the queue leases whole
- * partitions or single messages is only known from a response; until then, a pop takes one message.
- * No pop starts while a suspect runs {@linkplain #isolate in isolation}. Thread-safe.
+ * Passes lanes from a worker's pollers to its handler threads, and tells the {@link Rules} what the
+ * worker has in hand. No pop starts while a suspect runs {@linkplain #isolate in isolation}.
+ * Thread-safe.
  */
 final class JobScheduler {
-  /**
-   * The default size of a pop of ordered messages that are handled one by one, unless more threads
-   * are idle or the jobs are short. A crash repeats that many, and other partitions wait for them.
-   */
-  static final int BATCH = 10;
+  /** A lane on its thread. */
+  final class Turn {
+    final Lane lane;
+    private final long sinceNanos = System.nanoTime();
+    private long jobSinceNanos = sinceNanos;
+    private int begun;
 
-  static final int BATCH_OF_BATCH_HANDLER = 200;
+    private Turn(Lane lane) {
+      this.lane = lane;
+    }
 
-  private final PopQuery request;
-  private final boolean splitsPops;
-  private final Prefetch prefetch;
-  private final LongConsumer timer;
+    /** Whether the lane's next job may begin; {@link #next} has counted the first one. */
+    boolean mayBegin() {
+      if (begun++ == 0) {
+        return true;
+      }
+      try (var _ = lock.acquire()) {
+        endJob();
+        followingJobs--;
+        signalPop();
+        return !lane.mayWait || rules.runGoesOn(begun - 1, (jobSinceNanos - sinceNanos) / 1e6);
+      }
+    }
+
+    private void endJob() {
+      long nowNanos = System.nanoTime();
+      rules.jobEnded((nowNanos - jobSinceNanos) / 1e6);
+      jobSinceNanos = nowNanos;
+    }
+  }
+
+  private final Rules rules;
+  private final int threads;
+  private final ScheduledExecutorService timers;
+  private final Runnable onReturn;
   private final AutoLock lock = new AutoLock();
   private final Condition laneReady = lock.newCondition();
   private final Condition popReady = lock.newCondition();
   private final Condition laneEnded = lock.newCondition();
   private final JobBuffer buffer = new JobBuffer();
+  private final Set<Turn> running = new HashSet<>();
 
-  /** The mode of the last messages; null before the first ones, and after a suspect. */
-  private DeliveryMode mode;
-
-  private int idleThreads;
-  private int runningLanes;
-
-  /** The jobs of the running lanes, but for the first of each. */
+  /** The jobs of the running lanes that have not begun. */
   private int followingJobs;
 
   private int popsInFlight;
-  private boolean wasPopFull;
+  private int sleepingThreads;
 
   /**
-   * An idle thread has been signalled, and will signal the next if lanes are left. So short jobs do
-   * not each wake a thread, which would cost more than they do.
+   * A thread has been signalled, and will signal the next if lanes are left. So short jobs do not
+   * each wake a thread, which would cost more than they do.
    */
   private boolean waking;
 
@@ -59,178 +74,157 @@ final class JobScheduler {
   private volatile boolean isolating;
 
   /**
-   * @param splitsPops false where each thread has pops of its own, as for a handler of batches
-   * @param timer calls {@link #takeLate} after this many nanoseconds
+   * @param onReturn called when buffered lanes have been given back
    */
-  JobScheduler(PopQuery request, boolean splitsPops, Prefetch prefetch, LongConsumer timer) {
-    this.request = request;
-    this.splitsPops = splitsPops;
-    this.prefetch = prefetch;
-    this.timer = timer;
-    this.mode = splitsPops ? null : DeliveryMode.SPAN;
+  JobScheduler(Rules rules, int threads, ScheduledExecutorService timers, Runnable onReturn) {
+    this.rules = rules;
+    this.threads = threads;
+    this.timers = timers;
+    this.onReturn = onReturn;
   }
 
   // The handler threads' side.
 
-  /** Waits for a lane; null once the scheduler is closed, and no lane can follow. */
-  Lane next() {
+  /** Ends a thread's last turn, if it had one, and waits for the next; null once none can come. */
+  Turn next(Turn last) {
     try (var _ = lock.acquire()) {
-      idleThreads++;
-      signalPop();
-      while (buffer.lanes() == 0 && !(closed && popsInFlight == 0)) {
-        laneReady.awaitUninterruptibly();
-        waking = false;
-      }
-      idleThreads--;
-      if (buffer.lanes() == 0) {
-        return null;
-      }
-      var lane = buffer.take();
-      runningLanes++;
-      followingJobs += lane.jobs() - 1;
-      signalLane();
-      signalPop();
-      return lane;
-    }
-  }
-
-  /** Runs a lane that {@link #next} has handed out. */
-  void run(Lane lane) {
-    try {
-      lane.work().run();
-    } finally {
-      try (var _ = lock.acquire()) {
-        runningLanes--;
-        followingJobs -= lane.jobs() - 1;
+      if (running.remove(last)) {
+        last.endJob();
+        followingJobs -= last.lane.jobs.size() - Math.max(1, last.begun);
         laneEnded.signal();
       }
+      while (buffer.lanes() == 0) {
+        if (closed && popsInFlight == 0) {
+          return null;
+        }
+        signalPop();
+        sleepingThreads++;
+        laneReady.awaitUninterruptibly();
+        sleepingThreads--;
+        waking = false;
+      }
+      var turn = new Turn(buffer.takeOldest());
+      running.add(turn);
+      followingJobs += turn.lane.jobs.size() - 1;
+      signalLane();
+      signalPop();
+      return turn;
     }
   }
 
   private void signalLane() {
     if (closed) {
       laneReady.signalAll();
-    } else if (idleThreads > 0 && buffer.lanes() > 0 && !waking) {
+    } else if (sleepingThreads > 0 && buffer.lanes() > 0 && !waking) {
       waking = true;
       laneReady.signal();
     }
   }
 
-  // The poller's side.
-
-  /** Waits until a pop may leave; null once closed. Call {@link #popped} after it, in any case. */
-  PopQuery nextPop() {
+  List<Lane> runningLanes() {
     try (var _ = lock.acquire()) {
-      while (!mayPop() && !closed) {
-        popReady.awaitUninterruptibly();
-      }
-      if (closed) {
-        return null;
-      }
-      var pop = sized(freeThreads());
-      popsInFlight++;
-      signalPop();
-      return pop;
+      return running.stream().map(turn -> turn.lane).toList();
     }
   }
 
+  // The pollers' side.
+
+  /** Waits until a pop should leave; null once closed. Call {@link #popEnded} in any case. */
+  Rules.Pop nextPop() {
+    try (var _ = lock.acquire()) {
+      while (!closed) {
+        long oldNanos = System.nanoTime() - waitLimitNanos();
+        var pop =
+            duePop((int) running.stream().filter(it -> it.jobSinceNanos - oldNanos < 0).count());
+        if (pop != null) {
+          popsInFlight++;
+          signalPop();
+          return pop;
+        }
+        popReady.awaitUninterruptibly();
+      }
+      return null;
+    }
+  }
+
+  /** Runs for each job, so it leaves it to the poller to count the old ones. */
   private void signalPop() {
-    if (mayPop()) {
+    if (lock.hasWaiters(popReady) && duePop(0) != null) {
       popReady.signal();
     }
   }
 
-  private boolean mayPop() {
-    if (isolating || (popsInFlight > 0 && (splitsPops || mode == null))) {
-      return false;
-    }
-    // After a short pop the queue is empty, and a pop ahead would only cost a request.
-    return freeThreads() > popsInFlight
-        || (wasPopFull && freeThreads() < 0 && unstartedJobs() <= prefetch.limit() / 2);
+  /** Where several pops are in flight, each serves one thread. */
+  private Rules.Pop duePop(int oldJobs) {
+    int idle = Math.max(0, freeThreads() - popsInFlight);
+    int buffered = freeThreads() < 0 ? buffer.jobs() - (threads - running.size()) : 0;
+    var load = new Rules.Load(idle, threads - oldJobs, buffered, buffered + followingJobs);
+    return isolating ? null : rules.nextPop(load);
   }
 
-  /** The idle threads for which no lane waits; negative if lanes wait for threads. */
+  /**
+   * The threads that have no lane, and for which none waits; negative if lanes wait for threads.
+   */
   private int freeThreads() {
-    return idleThreads - buffer.lanes();
+    return threads - running.size() - buffer.lanes();
   }
 
-  private int unstartedJobs() {
-    return buffer.jobs() + followingJobs;
-  }
-
-  private PopQuery sized(int free) {
-    if (mode == null) {
-      return request.atMost("batch", 1);
-    }
-    if (!splitsPops) {
-      return request;
-    }
-    var ofPartitions = request.withDefaultBatch(Math.max(free, BATCH));
-    if (mode == DeliveryMode.SPAN) {
-      return ofPartitions.atLeast("partitions", free);
-    }
-    int room = idleThreads + prefetch.limit() - unstartedJobs();
-    int wanted = Math.max(Math.max(1, free), Math.min(Prefetch.POP_JOBS_MAX, room));
-    if (mode == DeliveryMode.ORDERED && free > 0 && wanted < ofPartitions.batchSize()) {
-      return ofPartitions.atMost("partitions", free);
-    }
-    var pop = request.atMost("partitions", wanted).atMost("batch", wanted);
-    // A long poll could bring a job much later, when all threads are in long ones.
-    return free > 0 ? pop : pop.withoutWait();
-  }
-
-  /** Among how many threads the partitions of a {@code span} pop may be dealt out. */
-  int threadsForSpans() {
+  void add(List<Lane> lanes) {
     try (var _ = lock.acquire()) {
-      return splitsPops ? Math.max(1, freeThreads()) : 1;
-    }
-  }
-
-  /** Ends a pop, and queues the lanes that were made of its result. */
-  void popped(PopQuery pop, PopResponse result, List<Lane> lanes) {
-    var seen = lanes.isEmpty() ? null : splitsPops ? result.mode() : DeliveryMode.SPAN;
-    boolean isAllowed = splitsPops && !isolating && !lanes.isEmpty() && result.allowsPrefetch();
-    try (var _ = lock.acquire()) {
-      popsInFlight--;
-      // A queue with both kinds could fill the batch of an ordered pop with jobs for other workers.
-      boolean hasBothKinds = mode == DeliveryMode.SHARED && seen == DeliveryMode.ORDERED;
-      mode = seen == null || hasBothKinds ? mode : seen;
-      prefetch.popped(pop.fullSize(), result.size(), result.sizeBytes(), isAllowed);
-      wasPopFull = result.size() >= pop.fullSize();
       long nowNanos = System.nanoTime();
       lanes.forEach(lane -> buffer.add(lane, nowNanos));
+      watchBuffer();
+      signalLane();
+    }
+  }
+
+  void popEnded() {
+    try (var _ = lock.acquire()) {
+      popsInFlight--;
       signalLane();
       signalPop();
-      if (freeThreads() < 0 && !isTimerSet && !closed) {
-        isTimerSet = true;
-        timer.accept(Prefetch.WAIT_NANOS_MAX);
-      }
     }
   }
 
   // Jobs that go back to the cell.
 
-  /** The same as {@link #takeWaiting} if a lane has waited too long, and else none. */
-  List<Lane> takeLate() {
-    try (var _ = lock.acquire()) {
-      var deadline = buffer.deadlineNanos();
-      long leftNanos = deadline.orElse(0) - System.nanoTime();
-      boolean hasWaiting = deadline.isPresent() && freeThreads() < 0 && !closed;
-      isTimerSet = hasWaiting && leftNanos > 0;
-      if (isTimerSet) {
-        timer.accept(leftNanos);
+  /** Gives back the lanes that wait for a thread, once one of them has waited too long. */
+  private void watchBuffer() {
+    if (freeThreads() >= 0) {
+      return;
+    }
+    long leftNanos = buffer.sinceNanos() + waitLimitNanos() - System.nanoTime();
+    if (leftNanos <= 0 || closed || isolating) {
+      while (freeThreads() < 0) {
+        buffer.takeNewest().giveBack();
       }
-      return hasWaiting && !isTimerSet ? takeWaiting() : List.of();
+      onReturn.run();
+      laneEnded.signal();
+    } else if (!isTimerSet) {
+      isTimerSet = true;
+      var ignored = timers.schedule(this::onTimer, leftNanos, TimeUnit.NANOSECONDS);
     }
   }
 
-  /** Removes the waiting lanes that can be given back, and restarts prefetching from none. */
-  List<Lane> takeWaiting() {
+  private void onTimer() {
     try (var _ = lock.acquire()) {
-      prefetch.reset();
-      var lanes = buffer.takeReturnable();
-      signalPop();
-      return lanes;
+      isTimerSet = false;
+      watchBuffer();
+    }
+  }
+
+  private long waitLimitNanos() {
+    return (long) (rules.waitLimitMs() * 1e6);
+  }
+
+  /** Lets no further pop leave. */
+  void close() {
+    try (var _ = lock.acquire()) {
+      closed = true;
+      watchBuffer();
+      laneReady.signalAll();
+      popReady.signalAll();
+      laneEnded.signal();
     }
   }
 
@@ -240,7 +234,19 @@ final class JobScheduler {
   void isolate(long nanos) {
     try (var _ = lock.acquire()) {
       isolating = true;
-      for (long left = nanos; left > 0 && runningLanes + buffer.lanes() > 0 && !closed; ) {
+      watchBuffer();
+      await(() -> closed || freeThreads() == threads, nanos);
+    }
+  }
+
+  void awaitIdleThread(long nanos) {
+    await(() -> closed || freeThreads() > 0, nanos);
+  }
+
+  /** Waits for a condition, which is checked whenever a lane ends. */
+  void await(BooleanSupplier isMet, long nanos) {
+    try (var _ = lock.acquire()) {
+      for (long left = nanos; left > 0 && !isMet.getAsBoolean(); ) {
         left = laneEnded.awaitNanos(left);
       }
     } catch (InterruptedException e) {
@@ -252,22 +258,7 @@ final class JobScheduler {
     return isolating;
   }
 
-  /** Suspects come in a row, so one pop of one message follows. */
   void endIsolation() {
-    try (var _ = lock.acquire()) {
-      isolating = false;
-      mode = null;
-      signalPop();
-    }
-  }
-
-  /** Lets no further pop leave. */
-  void close() {
-    try (var _ = lock.acquire()) {
-      closed = true;
-      laneReady.signalAll();
-      popReady.signalAll();
-      laneEnded.signal();
-    }
+    isolating = false;
   }
 }

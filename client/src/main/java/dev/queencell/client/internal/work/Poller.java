@@ -5,8 +5,6 @@ import dev.queencell.client.internal.http.Backoff;
 import dev.queencell.client.internal.http.Hangup;
 import dev.queencell.client.internal.http.RatePace;
 import dev.queencell.client.internal.json.PopResponse;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A worker's thread that pops whenever the {@link JobScheduler} allows it.
@@ -16,43 +14,45 @@ import java.util.concurrent.TimeUnit;
  * requests to producers; see {@link RatePace}.
  */
 final class Poller {
-  private static final long PAUSE_MS_MAX = 4_000;
+  private static final int BATCH_OF_WHOLE_POP = 200;
 
   private final WorkerParts worker;
   private final Lanes lanes;
+  private final PopQuery request;
   private final Hangup hangup = new Hangup();
-  private int failuresInARow;
-  private long poppedNanos = System.nanoTime();
+  private boolean isSpan;
 
   Poller(WorkerParts worker) {
     this.worker = worker;
     lanes = new Lanes(worker);
+    var settings = worker.settings;
+    int batch = settings.oneByOne() ? Rules.RUN_JOBS : BATCH_OF_WHOLE_POP;
+    request = settings.pop().ofWorker(settings.leaseSeconds(), batch);
   }
 
   /** Pops until the worker stops. */
   void run() {
-    for (var pop = nextPop(); pop != null; pop = nextPop()) {
-      var popped = PopResponse.EMPTY;
-      List<JobBuffer.Lane> brought = List.of();
+    int failuresInARow = 0;
+    for (var pop = worker.scheduler.nextPop(); pop != null; pop = worker.scheduler.nextPop()) {
       try {
         long sentNanos = System.nanoTime();
-        popped = send(pop);
-        poppedNanos = System.nanoTime();
+        var popped = send(pop);
         failuresInARow = 0;
+        isSpan = popped.size() > 0 ? popped.hasSpans() : isSpan;
         if (popped.isUndeclaredSpan()) {
           worker.warnOfSpan();
         }
-        brought = popped.size() == 0 ? brought : lanes.of(popped, sentNanos);
+        lanes.start(pop, popped, sentNanos);
       } catch (RuntimeException | Error e) {
         if (!worker.isStopped()) {
           worker.report(e);
           worker.pause(Backoff.ofWorkerMs(++failuresInARow));
         }
       } finally {
-        worker.scheduler.popped(pop, popped, brought);
+        worker.scheduler.popEnded();
       }
+      pace();
     }
-    worker.giveBack(worker.scheduler.takeWaiting());
   }
 
   /** Ends the pop in flight, and prevents all later ones. */
@@ -60,19 +60,34 @@ final class Poller {
     hangup.request();
   }
 
-  private PopQuery nextPop() {
-    long pauseMs = worker.withinLease(Math.min(PAUSE_MS_MAX, worker.pace.shortfallMs()));
-    if (pauseMs > 0) {
-      long sinceMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - poppedNanos);
-      worker.pause(pauseMs - sinceMs);
+  private void pace() {
+    long shortfallMs = worker.settings.requests().pace().shortfallMs();
+    worker.rules.pace(shortfallMs, shortfallMs == 0 ? 0 : completing());
+    if (shortfallMs > 0) {
+      worker.pause((long) worker.rules.pauseMs());
     }
-    return worker.scheduler.nextPop();
   }
 
-  private PopResponse send(PopQuery pop) {
-    var ride = worker.ackSender.board(pop);
+  private int completing() {
+    var jobs = worker.scheduler.runningLanes().stream().flatMap(lane -> lane.jobs.stream());
+    return (int) jobs.filter(Job::isCompleting).count();
+  }
+
+  /** A program's own number of partitions is a maximum, but in {@code span} a minimum. */
+  private PopQuery queryOf(Rules.Pop pop) {
+    if (!worker.settings.splitsPops() && !worker.rules.expectsSuspect()) {
+      return request;
+    }
+    int own = request.partitions() > 0 ? request.partitions() : pop.partitions();
+    int partitions = isSpan ? Math.max(own, pop.partitions()) : Math.min(own, pop.partitions());
+    return request.withSize(pop.jobs(), partitions);
+  }
+
+  private PopResponse send(Rules.Pop pop) {
+    var ride = worker.ackSender.board(pop, request);
     try {
-      return ride.acks().batch.size() == 0 ? poll(ride.pop()) : ackAndPoll(ride.acks(), ride.pop());
+      var query = ride.waits() ? queryOf(pop) : queryOf(pop).waitUpTo(0);
+      return ride.acks().batch.size() == 0 ? poll(query) : ackAndPoll(ride.acks(), query);
     } finally {
       worker.ackSender.arrived(ride);
     }

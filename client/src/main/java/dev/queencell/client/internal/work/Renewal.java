@@ -13,14 +13,11 @@ import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Renews a pop's lease every third of its length, until the renewal is closed. In a queue that
+ * Renews a pop's lease every third of its length, until all its jobs are settled. In a queue that
  * leases single messages, that extends each message of the pop that has no ack yet. Thread-safe.
  */
-final class Renewal implements AutoCloseable {
+final class Renewal {
   private final AtomicInteger unacked;
-
-  /** The {@link #parts} whose acks may have been sent, so that a renewal need not find them. */
-  private final AtomicInteger judged = new AtomicInteger();
 
   /** Null for a pop that acked itself, and so has no lease. */
   private final Future<?> schedule;
@@ -58,7 +55,7 @@ final class Renewal implements AutoCloseable {
             int renewed = lost ? 0 : extend.getAsInt();
             if (renewed == 0) {
               lost = true;
-            } else if (renewed < parts(popped) - judged.get()) {
+            } else if (renewed < expected(popped)) {
               broken = true;
             } else {
               confirmedNanos = sentNanos;
@@ -78,8 +75,9 @@ final class Renewal implements AutoCloseable {
   }
 
   /** The broker counts the partitions of a {@code span} queue, and the messages of a work queue. */
-  private static long parts(List<Job> messages) {
+  private static long expected(List<Job> messages) {
     return messages.stream()
+        .filter(message -> !message.isSettling())
         .map(message -> message.delivery() == DeliveryMode.SPAN ? message.partitionId() : message)
         .distinct()
         .count();
@@ -93,30 +91,13 @@ final class Renewal implements AutoCloseable {
     return lost || broken || nanoTime.getAsLong() - confirmedNanos >= leaseNanos;
   }
 
-  /** Records that a message's ack is about to be sent. */
-  void messageJudged() {
-    judged.incrementAndGet();
-  }
-
-  /** The same for whole partitions of a {@code span} queue, or any messages of another. */
-  void judged(List<Job> messages) {
-    judged.addAndGet((int) parts(messages));
-  }
-
   void ackRefused() {
     broken = true;
   }
 
-  /** Counts messages that need no further renewal; the last one closes the renewal. */
+  /** Counts leased messages that need no further renewal; the last one ends the renewals. */
   void settled(int messages) {
     if (unacked.addAndGet(-messages) == 0) {
-      close();
-    }
-  }
-
-  @Override
-  public void close() {
-    if (schedule != null) {
       schedule.cancel(false);
     }
   }

@@ -9,7 +9,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.LongConsumer;
 
 /**
  * Wraps a consume loop's handler to track the duration of its calls and enforce an optional time
@@ -24,7 +23,6 @@ final class TimedHandler implements Delivery.Handler {
 
   private final Delivery.Handler handler;
   private final Duration limit;
-  private final LongConsumer onEnd;
 
   /** By the loop's thread. */
   private final Map<Thread, Call> running = new ConcurrentHashMap<>();
@@ -35,21 +33,18 @@ final class TimedHandler implements Delivery.Handler {
 
   /**
    * @param limit null for none
-   * @param onEnd gets the nanoseconds that each call has taken
    */
-  TimedHandler(Delivery.Handler handler, Duration limit, OverdueCalls overdue, LongConsumer onEnd) {
+  TimedHandler(Delivery.Handler handler, Duration limit, OverdueCalls overdue) {
     this.handler = handler;
     this.limit = limit;
     this.overdue = overdue;
-    this.onEnd = onEnd;
   }
 
   @Override
   public void handle(List<Job> batch) throws Exception {
     // Messages without a lease can't be given back, so they wait here.
     overdue.awaitPlace();
-    long sinceNanos = System.nanoTime();
-    running.put(Thread.currentThread(), new Call(batch.getFirst(), sinceNanos, false));
+    running.put(Thread.currentThread(), new Call(batch.getFirst(), System.nanoTime(), false));
     try {
       if (cancelled) {
         throw new InterruptedException();
@@ -66,7 +61,6 @@ final class TimedHandler implements Delivery.Handler {
       throw cancelled ? new Delivery.CancelledException() : e;
     } finally {
       running.remove(Thread.currentThread());
-      onEnd.accept(System.nanoTime() - sinceNanos);
     }
   }
 

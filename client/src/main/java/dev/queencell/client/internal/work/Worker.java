@@ -1,13 +1,11 @@
 package dev.queencell.client.internal.work;
 
-import dev.queencell.client.internal.json.AckBody;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -15,7 +13,8 @@ import java.util.stream.Stream;
  *
  * <p>A {@link Poller} pops, and {@link Lanes} splits each response into lanes. The {@link
  * JobScheduler} passes those to the handler threads, where a {@link Delivery} calls the handler.
- * Its verdicts wait in the {@link AckSender} for the next pop.
+ * Its verdicts wait in the {@link AckSender} for the next pop. The {@link Rules} make the
+ * decisions.
  */
 public final class Worker {
   /** How long interrupted handlers get to end, and their messages to go back. */
@@ -23,7 +22,6 @@ public final class Worker {
 
   private final WorkerParts parts;
   private final List<Poller> pollers;
-  private final List<LoopThread> handlerThreads;
   private final AtomicInteger looping;
   private final CountDownLatch working;
 
@@ -32,11 +30,9 @@ public final class Worker {
     pollers = Stream.generate(() -> new Poller(parts)).limit(parts.pollers).toList();
     looping = new AtomicInteger(settings.threads() + pollers.size());
     working = new CountDownLatch(looping.get());
-    handlerThreads =
-        IntStream.range(0, settings.threads())
-            .mapToObj(number -> thread(this::handleLanes, "queen-consumer-" + number))
-            .toList();
-    handlerThreads.forEach(Thread::start);
+    for (int number = 0; number < settings.threads(); number++) {
+      thread(this::handleLanes, "queen-consumer-" + number).start();
+    }
     pollers.forEach(poller -> thread(poller::run, "queen-poller").start());
   }
 
@@ -59,16 +55,14 @@ public final class Worker {
 
   private void handleLanes() {
     var overdue = parts.handler.overdue;
-    for (var lane = parts.scheduler.next(); lane != null; lane = parts.scheduler.next()) {
+    for (var turn = parts.scheduler.next(null); turn != null; turn = parts.scheduler.next(turn)) {
       try {
-        parts.scheduler.run(lane);
+        turn.lane.work(turn::mayBegin);
       } catch (RuntimeException | Error e) {
         parts.report(e);
-      } finally {
-        ((LoopThread) Thread.currentThread()).delivery = null;
       }
       if (overdue.holdsCallingThread()) {
-        var standstill = overdue.standstill(handlerThreads.size());
+        var standstill = overdue.standstill(parts.settings.threads());
         standstill.ifPresent(e -> WorkerSettings.LOG.error("{}", e.getMessage()));
       }
       overdue.awaitPlace();
@@ -80,7 +74,7 @@ public final class Worker {
   }
 
   public Optional<RuntimeException> pollFailure() {
-    var standstill = parts.handler.overdue.standstill(handlerThreads.size());
+    var standstill = parts.handler.overdue.standstill(parts.settings.threads());
     return standstill.or(() -> Optional.ofNullable(parts.pollFailure));
   }
 
@@ -122,24 +116,10 @@ public final class Worker {
     boolean hasEnded = await(CANCEL_TIME);
     parts.timers.shutdown();
     if (!hasEnded) {
-      giveBackUnfinished();
+      // Left to expire, their leases would count as a crash of the worker.
+      parts.scheduler.runningLanes().forEach(Lane::giveBack);
+      parts.ackSender.awaitIdle(CANCEL_TIME.toNanos());
     }
     return hasEnded;
-  }
-
-  /** Left to expire, their leases would count as a crash of the worker. */
-  private void giveBackUnfinished() throws InterruptedException {
-    var batch = new AckBody(parts.group());
-    for (var thread : handlerThreads) {
-      var delivery = thread.delivery;
-      if (delivery != null) {
-        delivery.giveBackRestTo(batch);
-      }
-    }
-    if (batch.size() > 0) {
-      var sending = new LoopThread(() -> parts.acks.send(batch, false, _ -> {}), "queen-acks");
-      sending.start();
-      sending.join(CANCEL_TIME);
-    }
   }
 }

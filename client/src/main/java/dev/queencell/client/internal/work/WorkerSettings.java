@@ -24,4 +24,9 @@ public record WorkerSettings(
     Consumer<RuntimeException> onFailure) {
   /** Has the name of the class that programs know. */
   static final Logger LOG = LoggerFactory.getLogger("dev.queencell.client.Consumption");
+
+  /** False where each thread has pops of its own: for a handler of batches, and with auto-ack. */
+  boolean splitsPops() {
+    return oneByOne && !pop.isAutoAck();
+  }
 }

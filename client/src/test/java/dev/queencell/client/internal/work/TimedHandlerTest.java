@@ -20,8 +20,7 @@ class TimedHandlerTest {
             own.get().logLongCalls(0);
             own.get().logLongCalls(0);
           };
-      own.complete(
-          new TimedHandler(job, null, new OverdueCalls(0, new CompletableFuture<>()), _ -> {}));
+      own.complete(new TimedHandler(job, null, new OverdueCalls(0, new CompletableFuture<>())));
       var popped = new PopResponse(JsonBytes.ascii("{\"messages\":[{}]}"), "q", "");
       own.get().handle(Job.allOf(popped, () -> false));
       assertEquals(1, log.count("without a time limit"));
