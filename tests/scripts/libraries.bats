@@ -180,6 +180,10 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 @test "the Spring Boot example is built from the cell's URL, passes its test, and sends each order once through a kill" { spring_boot_example; }
 
 @test "the calls of the Python library" { python python_calls.py; }
+@test "the Python and TypeScript workers decide as the shared cases say" {
+  python worker_cases.py "$ROOT/client/src/test/resources/worker-cases.json"
+  node worker-cases.mjs "$ROOT/client/src/test/resources/worker-cases.json"
+}
 @test "the worker of the Python library" { python python_worker.py; }
 @test "the Python library's connections follow the environment's proxies and certificates" { python python_connections.py; }
 @test "the patterns that keep state hold through a replay, in two queues, and with any id" { python patterns.py "$ROOT/docs/developers/patterns.md"; }
@@ -218,6 +222,8 @@ JS
 @test "the jobs of a worker that was killed once hold up no other" { scenario killed_busy_worker; }
 @test "a batch beyond the plan is split, and producer and worker wait at the rate limit" { scenario rate_limit; }
 @test "a revoked key is reported by worker and producer" { scenario revoked_key; }
+@test "the rest of a long run goes back" { scenario long_run; }
+@test "the acknowledgements of a run don't overtake each other" { scenario acknowledges_in_order; }
 @test "a worker acknowledges with its next pop" { scenario acknowledges_with_pop; }
 @test "a push whose response is lost is stored once" { scenario lost_push_response; }
 @test "a transaction whose response is lost pushes its results once" { scenario lost_transaction_response shared span; }

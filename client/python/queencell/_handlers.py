@@ -1,7 +1,7 @@
 """Hands a worker's lanes to its handlers.
 
 A handler that has completed a job takes the next one itself, in `_end`, so a backlog costs no thread switch for each
-job. All else runs on the I/O loop. One lock guards the lanes, the buffer and the prefetch; no code of the application,
+job. All else runs on the I/O loop. One lock guards the lanes, the buffer and the rules; no code of the application,
 such as a log handler, runs under it.
 """
 
@@ -12,10 +12,10 @@ import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from typing import NamedTuple
 
 from . import _io_loop
-from ._acks import Ack, Acks, completed, failed, given_back, outcome_of
+from ._ack_sender import AckSender
+from ._acks import Ack, completed, failed, given_back, outcome_of
 from ._handler_calls import Handler, HandlerCalls
 from ._job_buffer import JobBuffer
 from ._lane import Lane
@@ -23,19 +23,11 @@ from ._lease import Delivery
 from ._options import WorkOptions
 from ._overdue import Overdue
 from ._payloads import UndecodablePayload
-from ._prefetch import POP_JOBS_MAX, Prefetch
-
-
-class Room(NamedTuple):
-    """What the next pop may ask for."""
-
-    idle: int
-    wanted: int
-    jobs_max: int
+from ._rules import Load, Pop, Popped, Rules
 
 
 class Handlers:
-    def __init__(self, queue: str, handler: Handler, options: WorkOptions, acks: Acks) -> None:
+    def __init__(self, queue: str, handler: Handler, options: WorkOptions, acks: AckSender, rules: Rules) -> None:
         self.fatal: BaseException | None = None
         self._acks = acks
         self._concurrency = options.get("concurrency", 1)
@@ -48,7 +40,7 @@ class Handlers:
         self._running: dict[Delivery, Lane] = {}
         self._buffer = JobBuffer()
         self._buffer_timer: asyncio.TimerHandle | None = None
-        self._prefetch = Prefetch(self._concurrency, options.get("batch"))
+        self._rules = rules
         self._pop_awaits_room = False
         self._changed = asyncio.Event()
         self.overdue = Overdue(queue, options, self._changed.set)
@@ -82,20 +74,25 @@ class Handlers:
         with self._lock:
             return self._idle()
 
-    def room(self) -> Room | None:
+    def next_pop(self) -> Pop | None:
         with self._lock:
-            room = self._room()
-            self._pop_awaits_room = room is None
-            return room
+            young_since = time.monotonic() - self._rules.wait_limit_ms / 1000
+            idle, buffered = self._idle(), self._buffer.jobs
+            active = idle + sum(each.started_at > young_since for each in self._running)
+            held = buffered + sum(len(lane.waiting) for lane in self._running.values())
+            pop = self._rules.next_pop(Load(idle, active, buffered, held, self._jobs_left))
+            self._pop_awaits_room = pop is None
+            return pop
 
-    def popped(self, asked: int, got: int, size_bytes: int, allowed: bool) -> None:
+    def popped(self, pop: Pop, result: Popped, shortfall_seconds: float) -> None:
         with self._lock:
-            self._prefetch.popped(asked, got, size_bytes, allowed)
+            self._rules.popped(pop, result)
+            self._rules.pace(shortfall_seconds * 1000, sum(each.transaction is not None for each in self._running))
 
     def add(self, lanes: list[Lane], *, may_wait: bool) -> None:
         """The lanes beyond the idle handlers are buffered if they `may_wait`, and are otherwise given back."""
         with self._lock:
-            now, count = time.monotonic(), len(lanes) if may_wait else self._idle()
+            now, count = time.monotonic(), len(lanes) if may_wait and not self._stopped else self._idle()
             self._buffer.add(lanes[:count], now)
             deliveries = list(iter(lambda: self._begin_buffered(now), None))
         for each in deliveries:
@@ -117,7 +114,10 @@ class Handlers:
     def stop(self, fatal: BaseException | None = None) -> None:
         self.fatal = self.fatal or fatal
         self._stopped = True
+        with self._lock:
+            self._rules.stop()
         self.return_buffer()
+        self._acks.hurry()
 
     def close(self) -> None:
         self.stop()
@@ -180,7 +180,7 @@ class Handlers:
 
     def _watch_buffer(self) -> None:
         with self._lock:
-            seconds, jobs = self._buffer.expires_at - time.monotonic(), self._buffer.jobs
+            seconds, jobs = self._buffer_expires_at() - time.monotonic(), self._buffer.jobs
         self._buffer_timer = self._loop.call_later(seconds, self._watch_buffer) if jobs and seconds > 0 else None
         if seconds <= 0:
             self.return_buffer()
@@ -190,29 +190,27 @@ class Handlers:
     def _idle(self) -> int:
         return max(0, self._concurrency - len(self._running) - self.overdue.lost_places)
 
-    def _room(self) -> Room | None:
-        """With an empty buffer, a pop waits for an idle handler, so that it carries the last acknowledgement."""
-        idle, limit, buffered = self._idle(), self._prefetch.limit, self._buffer.jobs
-        if not (self._prefetch.has_backlog and buffered <= limit / 2 if buffered else idle):
-            return None
-        held = buffered + sum(len(lane.waiting) for lane in self._running.values())
-        jobs_max = self._jobs_left - held
-        wanted = min(max(idle, min(POP_JOBS_MAX, idle + limit - held)), jobs_max)
-        return Room(idle, wanted, jobs_max) if wanted > 0 else None
+    def _buffer_expires_at(self) -> float:
+        return self._buffer.since + self._rules.wait_limit_ms / 1000
+
+    def _may_have_room(self) -> bool:
+        """Cheap enough for the end of each job. `next_pop` decides."""
+        idle, buffered = self._idle(), self._buffer.jobs
+        return self._rules.next_pop(Load(idle, self._concurrency, buffered, buffered, self._jobs_left)) is not None
 
     def _finish(self, delivery: Delivery, ack: Ack) -> Delivery | None:
         """Returns the job that takes the place of this one."""
         lane, now = self._running.pop(delivery), time.monotonic()
-        self._prefetch.job_ended(now - delivery.started_at)
+        self._rules.job_ended((now - delivery.started_at) * 1000)
         lane.record(delivery, ack)
         following = self._begin(lane, now) or self._begin_buffered(now)
-        if not following or delivery.job.lease_lost.is_set() or (self._pop_awaits_room and self._room()):
+        if not following or delivery.job.lease_lost.is_set() or (self._pop_awaits_room and self._may_have_room()):
             self._pop_awaits_room = False
             self._loop.call_soon_threadsafe(self._changed.set)
         return following
 
     def _begin_buffered(self, now: float) -> Delivery | None:
-        if self._buffer.expires_at <= now:  # A handler that holds the GIL keeps the timer from firing.
+        if self._buffer_expires_at() <= now:  # A handler that holds the GIL keeps the timer from firing.
             self._return_buffer()
         while self._buffer.jobs and self._idle():
             if delivery := self._begin(self._buffer.take(), now):
@@ -222,14 +220,13 @@ class Handlers:
     def _begin(self, lane: Lane, now: float) -> Delivery | None:
         if lane.waiting and self.is_stopping():
             lane.give_back()
-        if delivery := lane.take():
+        if delivery := lane.take(now):
             delivery.started_at = now
             self._running[delivery] = lane
             self._jobs_left -= not isinstance(delivery.job.data, UndecodablePayload)
         return delivery
 
     def _return_buffer(self) -> None:
-        self._prefetch.reset()
         if lanes := self._buffer.take_all():
             for lane in lanes:
                 lane.give_back()

@@ -4,7 +4,6 @@ import math
 from collections import deque
 
 from ._lane import Lane
-from ._prefetch import WAIT_SECONDS_MAX
 
 
 class JobBuffer:
@@ -15,12 +14,12 @@ class JobBuffer:
         self._lanes: deque[tuple[float, Lane]] = deque()
 
     @property
-    def expires_at(self) -> float:
-        """When the oldest lane will have waited too long."""
+    def since(self) -> float:
+        """When the oldest lane arrived."""
         return self._lanes[0][0] if self._lanes else math.inf
 
     def add(self, lanes: list[Lane], now: float) -> None:
-        self._lanes.extend((now + WAIT_SECONDS_MAX, lane) for lane in lanes)
+        self._lanes.extend((now, lane) for lane in lanes)
         self.jobs += sum(len(lane.waiting) for lane in lanes)
 
     def take(self) -> Lane:

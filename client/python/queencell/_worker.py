@@ -1,6 +1,6 @@
 """The worker's loop. Runs on the I/O loop.
 
-One pop at a time fetches work for the idle handlers, and as much more as `Prefetch` allows. Its messages are split into
+One pop at a time fetches work for the idle handlers, and as much more as `Rules` allows. Its messages are split into
 lanes that run concurrently. A lane that can't start soon is given back, so no job waits here while another worker could
 run it. The exception is a lane whose partition still has a handler running here: it is parked for a few seconds, and
 then given back.
@@ -14,26 +14,24 @@ from typing import Any
 from urllib.parse import quote, urlencode
 
 from . import _time_limits
-from ._acks import Acks, log_refused
+from ._ack_sender import AckSender, Request, log_refused
 from ._errors import QueenError, Unauthorized
 from ._handler_calls import Handler
-from ._handlers import Handlers, Room
+from ._handlers import Handlers
 from ._lane import Lane, split
 from ._lease import Delivery, Lease
 from ._options import WorkOptions
 from ._payloads import decode_pop
+from ._rules import Pop, Popped, Rules
 from ._suspect_slot import suspect_slot
 from ._transport import Backoff, Transport, log
 
 LONG_POLL_MS = 20_000
-# The cell holds a request's body for as long as the request waits, so a larger body goes with a pop that does not wait.
-LONG_POLL_BODY_BYTES_MAX = 2048
 EMPTY_POLL_INTERVAL_SECONDS = 0.5
 # At a stop, a pop gets this long to respond, so that jobs that are on their way can be given back.
 STOP_GRACE_SECONDS = 1
 # After the time limit of a stop, the last acknowledgements get this long.
 LAST_ACKS_SECONDS = 3
-PAUSE_SECONDS_MAX = 4
 LONG_JOB_LEASES = 5
 # A lane that was given back at once would return with the next pop.
 PARK_SECONDS = 5
@@ -49,22 +47,20 @@ class Worker:
         self._transport = transport
         self._queue = queue
         self._group = options.get("group") or None
-        self._batch = options.get("batch", 10)
         self._lease_seconds = options.get("lease_seconds", 60)
         self._until_empty = options.get("until_empty", False)
         self._timeout_seconds = options.get("timeout_seconds")
         self._stop_timeout_seconds = options.get("stop_timeout_seconds")
         self._stop_limit: asyncio.Timeout | None = None
         self._parked: set[Lane] = set()
-        self._expects_order = False
-        self._saw_unordered = False
         self._jobs_should_end = threading.Event()
         self._waits_should_end = asyncio.Event()
         self._between_responses = asyncio.Event()
         self._between_responses.set()
         self._tasks = asyncio.TaskGroup()
-        self._acks = Acks(transport, self._group, self._lease_seconds)
-        self.handlers = Handlers(queue, handler, options, self._acks)
+        self._rules = Rules(options.get("concurrency", 1), options.get("batch"), self._lease_seconds * 1000)
+        self._acks = AckSender(transport, self._group, self._lease_seconds, self._rules)
+        self.handlers = Handlers(queue, handler, options, self._acks, self._rules)
 
     async def stop(self) -> None:
         self._announce_stop()
@@ -110,31 +106,23 @@ class Worker:
 
     async def _poll(self) -> None:
         backoff = Backoff(math.inf)
-        has_popped = False
         while not self.handlers.is_stopping():
-            if (room := self.handlers.room()) is None:
-                await self.handlers.until(lambda: self.handlers.is_stopping() or self.handlers.room())
+            if (pop := self.handlers.next_pop()) is None:
+                await self.handlers.until(lambda: self.handlers.is_stopping() or self.handlers.next_pop())
                 continue
             try:
-                await self._pop(room)
-                backoff, has_popped = Backoff(math.inf), True
+                await self._pop(pop)
+                backoff = Backoff(math.inf)
             except QueenError as error:
-                # A worker that has run outlasts a suspension, or a gateway's 404 during a restart.
-                if isinstance(error, Unauthorized) or not (error.temporary or has_popped):
+                if self._rules.is_fatal(isinstance(error, Unauthorized), error.temporary):
                     self._announce_stop(error)
                 else:
                     await asyncio.sleep(backoff.delay(error))
 
-    def _pop_size(self, room: Room) -> tuple[int, int]:
-        """The jobs, and the partitions."""
-        if self._expects_order and room.idle and room.wanted < self._batch:
-            return min(self._batch, room.jobs_max), min(room.idle, room.jobs_max)
-        return room.wanted, room.wanted
-
-    def _pop_path(self, batch: int, partitions: int, wait: bool) -> str:
+    def _pop_path(self, pop: Pop, wait: bool) -> str:
         query = {
-            "batch": batch,
-            "partitions": partitions,
+            "batch": pop.jobs,
+            "partitions": pop.partitions,
             "leaseSeconds": self._lease_seconds,
             "defaultDelivery": "jobs",
             **({"wait": "true", "timeout": LONG_POLL_MS} if wait else {"wait": "false"}),
@@ -142,33 +130,30 @@ class Worker:
         }
         return f"pop/queue/{quote(self._queue, safe='')}?{urlencode(query, quote_via=quote)}"
 
-    async def _pop(self, room: Room) -> None:
+    async def _pop(self, pop: Pop) -> None:
         has_no_jobs = self._has_no_jobs()  # Asked first: a job that ends now leaves an acknowledgement.
-        acks = self._acks.take_for_pop()
+        acks = self._acks.take_for_pop(pop)
         may_be_last = self._until_empty and has_no_jobs and not acks
         if may_be_last:
             await self._acks.flush()  # An acknowledgement can make further jobs due.
-        batch, partitions = self._pop_size(room)
-        wait = room.idle > 0 and not self._until_empty and len(acks or b"") <= LONG_POLL_BODY_BYTES_MAX
-        self._acks.is_long_polling, sent_at = wait, time.monotonic()
-        result, size_bytes = await self._request(self._pop_path(batch, partitions, wait), acks)
-        messages, may_wait = result.get("messages", ()), result.get("prefetch", False)
-        if result.get("undeclaredSpan"):
+        body, open_runs = acks or (b"", ())
+        wait = not self._until_empty and self._rules.may_wait(pop, len(body), bool(open_runs))
+        self._acks.is_poll_waiting, sent_at = wait, time.monotonic()
+        response, size_bytes = await self._request(self._pop_path(pop, wait), acks)
+        if response.get("undeclaredSpan"):
             self._transport.warn_once(SPAN_WARNING.format(self._queue))
-        self.handlers.popped(partitions, len(messages), size_bytes, may_wait)
-        self._acks.pause_seconds = self._pause_seconds(is_full=len(messages) >= max(1, room.idle))
-        if messages:
-            await self._start(messages, sent_at, may_wait)
+        if lanes := self._lanes_of(pop, response, size_bytes, sent_at):
+            await self._start(lanes)
         elif may_be_last:
             self.handlers.stop()
-        elif room.idle and self._until_empty:
+        elif pop.idle and self._until_empty:
             await self.handlers.until(self._has_no_jobs, EMPTY_POLL_INTERVAL_SECONDS)
-        elif room.idle and not acks:
+        elif pop.idle and not acks:
             await asyncio.sleep(sent_at + EMPTY_POLL_INTERVAL_SECONDS - time.monotonic())
-        if self._acks.pause_seconds:
-            await self.handlers.until(self.handlers.is_stopping, self._acks.pause_seconds)
+        if self._rules.pause_ms:
+            await self.handlers.until(self.handlers.is_stopping, self._rules.pause_ms / 1000)
 
-    async def _request(self, path: str, acks: bytes | None) -> tuple[dict[str, Any], int]:
+    async def _request(self, path: str, acks: Request | None) -> tuple[dict[str, Any], int]:
         """The response of a pop, and its size in bytes."""
         size_bytes = 0
 
@@ -177,39 +162,44 @@ class Worker:
             size_bytes = len(response)
             return decode_pop(response)
 
+        method, body = ("POST", acks.body) if acks else ("GET", None)
         try:
             result = await self._transport.attempt(
-                "POST" if acks else "GET", path, acks, on_headers=self._between_responses.clear, decode=decode
+                method, path, body, on_headers=self._between_responses.clear, decode=decode
             )
         except QueenError, asyncio.CancelledError:
             if acks:
                 self._acks.send(acks, repeated=True)
             raise
         finally:
-            self._acks.is_long_polling = False
+            self._acks.is_poll_waiting = False
             self._between_responses.set()
-        if acks and not result["acknowledged"].get("repeated"):
-            log_refused(result["acknowledged"]["refused"])
+        if acks:
+            self._acks.confirmed(acks)
+            if not result["acknowledged"].get("repeated"):
+                log_refused(result["acknowledged"]["refused"])
         return result or {}, size_bytes
 
     def _has_no_jobs(self) -> bool:
         return self.handlers.is_empty() and not self._parked
 
-    def _pause_seconds(self, is_full: bool) -> float:
-        """Near the rate limit, a pause leaves requests to producers, and lets jobs gather for a full pop.
+    def _lanes_of(self, pop: Pop, response: dict[str, Any], size_bytes: int, sent_at: float) -> list[Lane]:
+        """Also tells the rules what the pop has brought."""
+        ms, may_wait = (time.monotonic() - sent_at) * 1000, response.get("prefetch", False)
+        messages = response.get("messages", ())
+        jobs = [Delivery(self._queue, each, self._jobs_should_end, self._waits_should_end) for each in messages]
+        parts = split(jobs)
+        has_unordered, has_suspect = any(each.mode == "shared" for each in jobs), any(each.suspect for each in jobs)
+        result = Popped(len(jobs), len(parts), size_bytes, ms, may_wait, has_unordered, has_suspect)
+        self.handlers.popped(pop, result, self._transport.shortfall_seconds)
+        if not jobs:
+            return []
+        lease = Lease(self._transport, jobs, self._lease_seconds, sent_at)
+        return [Lane(part, lease, self._acks, self._rules, may_wait) for part in parts]
 
-        Further jobs would only queue behind those whose `complete` waits for its turn, so each of these extends it.
-        """
-        completing = sum(each.transaction is not None for each in self.handlers.running())
-        return min(self._transport.shortfall_seconds * (completing + (1 if is_full else 2)), PAUSE_SECONDS_MAX)
-
-    async def _start(self, messages: list[dict[str, Any]], popped_at: float, may_wait: bool) -> None:
+    async def _start(self, lanes: list[Lane]) -> None:
         """Hands on the lanes of a pop, and returns when the next pop may follow."""
-        deliveries = [Delivery(self._queue, each, self._jobs_should_end, self._waits_should_end) for each in messages]
-        # In a queue with both kinds, a pop for a whole lane could bring only jobs that must go back.
-        self._saw_unordered |= any(each.mode == "shared" for each in deliveries)
-        self._expects_order = not self._saw_unordered
-        lanes = split(deliveries, Lease(self._transport, deliveries, self._lease_seconds, popped_at), self._acks)
+        may_wait = lanes[0].may_wait
         if stragglers := self.handlers.stragglers():
             for lane in lanes:
                 if lane.first.ids["partitionId"] in stragglers:
@@ -232,12 +222,13 @@ class Worker:
         has_slot = suspect_slot.try_take()
         self.handlers.return_buffer()
         self.handlers.give_back(lanes[1:] if has_slot else lanes)
-        self._acks.hurry()
         if has_slot:
+            self._acks.hurry()
             running = self._tasks.create_task(self._run_alone(lanes[0]))
             running.add_done_callback(lambda _: suspect_slot.release())
             await asyncio.wait([running])
         else:
+            await self._acks.flush()  # The other suspect may end the process at any moment.
             await suspect_slot.until_free()
 
     async def _run_alone(self, lane: Lane) -> None:

@@ -94,8 +94,8 @@ export class Queen {
    * in order, and all others side by side.
    *
    * For each idle handler, a pop takes one partition that keeps order, or one other job. While a
-   * backlog lasts, the worker also prefetches about 20 ms of work for each handler. It gives back a
-   * job that has waited 100 ms for a handler, unless a handler blocks the event loop.
+   * backlog lasts, the worker also prefetches short jobs. It gives back one that waits too long
+   * for a handler, unless a handler blocks the event loop.
    *
    * In a `span` queue a partition's batch is acknowledged at once, so up to `batch` jobs run again
    * after a crash; `attempt` counts deliveries of the batch, and jobs that use `complete` share its

@@ -123,6 +123,15 @@ class Handlers {
     return [...this.#awaited.keys()].filter((each) => each.transaction).length;
   }
 
+  /**
+   * How many jobs have run for at least this long.
+   * @param {number} ms
+   */
+  olderThan(ms) {
+    const since = performance.now() - ms;
+    return [...this.#awaited.keys()].filter((each) => each.startedAt <= since).length;
+  }
+
   /** The ids of the partitions that are occupied by a handler that has lost its job. */
   heldUpPartitions() {
     const lost = [...this.#occupying].filter((each) => each.isLost);

@@ -1,27 +1,30 @@
 // The prefetched lanes that wait for a handler, oldest first.
 /** @import { Lane } from "./runner.js" */
-
-// After this, another worker would probably start them sooner.
-const WAIT_MS_MAX = 100;
+/** @import { Rules } from "./rules.js" */
 
 class JobBuffer {
   jobs = 0;
-  /** @type {{ lane: Lane, overdueAt: number }[]} */
+  /** @type {{ lane: Lane, since: number }[]} */
   #waiting = [];
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
+  #rules;
   #onOverdue;
 
-  /** @param {(lanes: Lane[]) => void} onOverdue gets all lanes once one has waited too long */
-  constructor(onOverdue) {
+  /**
+   * @param {Rules} rules
+   * @param {(lanes: Lane[]) => void} onOverdue gets all lanes once one has waited too long
+   */
+  constructor(rules, onOverdue) {
+    this.#rules = rules;
     this.#onOverdue = onOverdue;
   }
 
   /** @param {Lane[]} lanes */
   add(lanes) {
-    const overdueAt = performance.now() + WAIT_MS_MAX;
+    const since = performance.now();
     for (const lane of lanes) {
-      this.#waiting.push({ lane, overdueAt });
+      this.#waiting.push({ lane, since });
       this.jobs += lane.deliveries.length;
     }
     if (!this.#timer) this.#watch();
@@ -42,17 +45,19 @@ class JobBuffer {
     return this.#waiting.splice(0).map(({ lane }) => lane);
   }
 
+  get #leftMs() {
+    return this.#waiting[0].since + this.#rules.waitLimitMs - performance.now();
+  }
+
   #dropIfOverdue() {
-    if (this.jobs > 0 && performance.now() >= this.#waiting[0].overdueAt) {
-      this.#onOverdue(this.takeAll());
-    }
+    if (this.jobs > 0 && this.#leftMs <= 0) this.#onOverdue(this.takeAll());
   }
 
   #watch = () => {
     this.#timer = undefined;
     this.#dropIfOverdue();
     if (this.jobs === 0) return;
-    this.#timer = setTimeout(this.#watch, this.#waiting[0].overdueAt - performance.now());
+    this.#timer = setTimeout(this.#watch, this.#leftMs);
   };
 }
 

@@ -34,6 +34,7 @@ const LAZY_SIGNAL = {
 
 /** The worker's record of one popped message. */
 class Delivery {
+  startedAt = 0;
   acknowledged = false;
   /** The handler has completed the job in a transaction. */
   committed = false;

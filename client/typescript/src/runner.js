@@ -1,13 +1,15 @@
 // Runs a worker's lanes, each on one handler.
 //
-// A lane is a pop's jobs of a partition that keeps order, or any other job alone. A lane that finds
-// no idle handler waits in the buffer if the cell allows prefetching, and is given back otherwise.
+// A lane is a *run*, which is a pop's jobs of a partition that keeps order, or any other job alone.
+// A lane that finds no idle handler waits in the buffer if the cell allows prefetching, and is given
+// back otherwise.
 // A lane whose partition still has a handler running here is parked for a few seconds, and then
 // given back.
-/** @import { Ack, Acks } from "./acks.js" */
+/** @import { AckSender } from "./ack-sender.js" */
+/** @import { Ack } from "./acks.js" */
 /** @import { Handler } from "./api.js" */
 /** @import { Delivery, Lease } from "./lease.js" */
-/** @import { Prefetch } from "./prefetch.js" */
+/** @import { Load, Rules } from "./rules.js" */
 /** @import { Transport } from "./transport.js" */
 /** @import { Settings } from "./work-options.js" */
 import { givenBack } from "./acks.js";
@@ -20,7 +22,13 @@ const PARK_MS = 5000;
 // Between synchronous handlers, pops, renewals and signals get a turn this often.
 const TURN_INTERVAL_MS = 1;
 
-/** @typedef {{ deliveries: Delivery[], lease: Lease, hasEnded: boolean }} Lane */
+/**
+ * @typedef {object} Lane
+ * @property {Delivery[]} deliveries
+ * @property {Lease} lease
+ * @property {boolean} mayWait the cell allows prefetching it
+ * @property {boolean} hasEnded
+ */
 
 class Runner {
   /** How many more jobs may start. */
@@ -31,17 +39,13 @@ class Runner {
   #transport;
   #settings;
   #acks;
-  #prefetch;
+  #rules;
   #onChange;
   #onLastJob;
   #isStopped = false;
   /** The jobs of running lanes that have not started. */
   #queuedInLanes = 0;
-  #buffer = new JobBuffer((lanes) => {
-    this.#prefetch.reset();
-    this.giveBack(lanes);
-    this.#acks.sendUnlessPaced();
-  });
+  #buffer;
   /** @type {Map<Lane, ReturnType<typeof setTimeout>>} */
   #parked = new Map();
   #turnDueAt = 0;
@@ -53,16 +57,20 @@ class Runner {
    * @param {Handler<any>} handler
    * @param {Settings} settings
    * @param {object} worker
-   * @param {Acks} worker.acks
-   * @param {Prefetch} worker.prefetch
+   * @param {AckSender} worker.acks
+   * @param {Rules} worker.rules
    * @param {() => void} worker.onChange called when the runner holds less than before
    * @param {() => void} worker.onLastJob
    */
-  constructor(transport, handler, settings, { acks, prefetch, onChange, onLastJob }) {
+  constructor(transport, handler, settings, { acks, rules, onChange, onLastJob }) {
     this.#transport = transport;
     this.#settings = settings;
     this.#acks = acks;
-    this.#prefetch = prefetch;
+    this.#rules = rules;
+    this.#buffer = new JobBuffer(rules, (lanes) => {
+      this.giveBack(lanes);
+      acks.hurry();
+    });
     this.#onChange = onChange;
     this.#onLastJob = onLastJob;
     this.jobsLeft = settings.maxJobs;
@@ -73,13 +81,15 @@ class Runner {
     return Math.max(0, this.#places - this.running);
   }
 
-  get buffered() {
-    return this.#buffer.jobs;
-  }
-
-  /** The jobs that are yet to start. */
-  get held() {
-    return this.#buffer.jobs + this.#queuedInLanes;
+  /**
+   * @param {number} oldJobs the running ones that have lasted for the wait limit
+   * @returns {Load}
+   */
+  load(oldJobs) {
+    const { idle, jobsLeft } = this;
+    const buffered = this.#buffer.jobs;
+    const held = buffered + this.#queuedInLanes;
+    return { idle, active: idle + this.running - oldJobs, buffered, held, jobsLeft };
   }
 
   get isEmpty() {
@@ -126,6 +136,7 @@ class Runner {
 
   /** @param {Lane[]} lanes that have not started */
   giveBack(lanes) {
+    if (lanes.length > 0) this.#rules.returned();
     for (const lane of lanes) this.#end(lane, lane.deliveries.map(givenBack));
     this.#onChange();
   }
@@ -172,7 +183,7 @@ class Runner {
   }
 
   /**
-   * Runs jobs in order until one is not completed, and gives back the rest.
+   * Runs jobs in order until one is not completed, or the run has lasted too long, and gives back the rest.
    *
    * A `span` queue gets a lane's acknowledgements in one request, because only then does the cell
    * count each job's retries separately. In such a queue an acknowledgement covers the earlier
@@ -188,16 +199,21 @@ class Runner {
     this.#queuedInLanes += deliveries.length;
     while (next < deliveries.length) {
       if (performance.now() >= this.#turnDueAt) await this.#nextTurn();
-      const delivery = deliveries[next++];
+      const delivery = deliveries[next];
+      delivery.startedAt = performance.now();
+      const runMs = delivery.startedAt - deliveries[0].startedAt;
+      const isOver = lane.mayWait && !this.#rules.runGoesOn(next, runMs);
+      next++;
       this.#queuedInLanes--;
       let ack;
-      if (this.#isStopped || delivery.isLost || !lease.isValid()) ack = givenBack(delivery);
-      else {
+      if (isOver || this.#isStopped || delivery.isLost || !lease.isValid()) {
+        this.#rules.returned();
+        ack = givenBack(delivery);
+      } else {
         if (--this.jobsLeft === 0) this.#onLastJob();
         this.#onChange();
-        const startedAt = performance.now();
         ack = await this.handlers.run(delivery);
-        this.#prefetch.jobEnded(performance.now() - startedAt);
+        this.#rules.jobEnded(performance.now() - delivery.startedAt);
       }
       if (delivery.committed) {
         acks = [];
@@ -207,14 +223,13 @@ class Runner {
       }
       acks.push(ack);
       if (ack.status !== "completed") break;
-      if (isSpan) continue;
+      if (isSpan || next === deliveries.length) continue;
       delivery.acknowledged = true;
-      this.#acks.add(acks.splice(0));
+      this.#acks.add(acks.splice(0), lane);
     }
     this.#queuedInLanes -= deliveries.length - next;
+    if (next < deliveries.length) this.#rules.returned();
     this.#end(lane, isSpan ? acks : acks.concat(deliveries.slice(next).map(givenBack)));
-    // A partition that had several jobs probably has more, which wait for these acknowledgements.
-    if (!isSpan && next > 1 && this.#acks.isPollWaiting) this.#acks.sendUnlessPaced();
   }
 
   /** All handlers share a turn, or each would use up an interval of its own before the next I/O. */
@@ -233,7 +248,7 @@ class Runner {
     lane.hasEnded = true;
     for (const each of lane.deliveries) each.acknowledged = true;
     lane.lease.release(lane.deliveries.length);
-    this.#acks.add(acks);
+    this.#acks.add(acks, lane.deliveries[0].mode === "shared" ? undefined : lane);
   }
 }
 

@@ -1,34 +1,30 @@
 // The worker's loop: one pop at a time, whose jobs go to the runner.
 //
-// A pop fetches work for all idle handlers, and as much ahead as `Prefetch` allows. It carries the
+// A pop fetches work for all idle handlers, and as much ahead as `Rules` allows. It carries the
 // acknowledgements of the jobs that have ended.
 /** @import { Handler, WorkOptions } from "./api.js" */
 /** @import { PoppedMessage } from "./lease.js" */
+/** @import { Pop } from "./rules.js" */
 /** @import { Lane } from "./runner.js" */
 /** @import { Transport } from "./transport.js" */
-import { Acks } from "./acks.js";
+import { AckSender } from "./ack-sender.js";
 import { QueenError, UnauthorizedError } from "./errors.js";
 import { LONG_JOB_LEASES, checkHandler } from "./handlers.js";
 import { Delivery, Lease } from "./lease.js";
-import { Prefetch } from "./prefetch.js";
+import { Rules } from "./rules.js";
 import { Runner } from "./runner.js";
 import { subscribe, unsubscribe } from "./signals.js";
 import { suspectSlot } from "./suspect-slot.js";
 import { Backoff, nextTurn, sleep, startTimer } from "./transport.js";
 import { settingsOf } from "./work-options.js";
 
-const ORDERED_BATCH = 10;
 const LONG_POLL_MS = 20_000;
-// The cell holds a request's body for as long as the request waits, so a larger body goes with a
-// pop that does not wait.
-const LONG_POLL_BODY_BYTES_MAX = 2048;
 const EMPTY_POLL_INTERVAL_MS = 500;
 // At a stop, a pop gets this long to respond, so that jobs that are on their way can be given back.
 const STOP_GRACE_MS = 1000;
 const LAST_READ_MS = 20;
 // After the time limit of a stop, the last acknowledgements get this long.
 const LAST_ACKS_MS = 3000;
-const PAUSE_MS_MAX = 4000;
 
 /** @param {{ queue: string }} settings */
 const spanWarning = ({ queue }) =>
@@ -38,10 +34,8 @@ class Worker {
   #transport;
   #settings;
   #acks;
-  #prefetch;
+  #rules;
   #runner;
-  #expectsOrder = false;
-  #sawUnordered = false;
   /** @type {{ isMet: () => boolean, resolve: () => void } | undefined} What the loop waits for. */
   #awaited;
   #stopped = new AbortController();
@@ -63,11 +57,12 @@ class Worker {
     checkHandler(handler);
     this.#transport = transport;
     this.#settings = settings;
-    this.#acks = new Acks(transport, settings.group || undefined, settings.leaseSeconds);
-    this.#prefetch = new Prefetch(settings.concurrency, settings.batch ?? undefined);
+    const { concurrency, batch, group, leaseSeconds } = settings;
+    this.#rules = new Rules(concurrency, batch, leaseSeconds * 1000);
+    this.#acks = new AckSender(transport, group || undefined, leaseSeconds, this.#rules);
     this.#runner = new Runner(transport, handler, settings, {
       acks: this.#acks,
-      prefetch: this.#prefetch,
+      rules: this.#rules,
       onChange: this.#recheck,
       onLastJob: () => this.#stop(),
     });
@@ -115,7 +110,9 @@ class Worker {
 
   #stop() {
     this.#stopped.abort();
+    this.#rules.stop();
     this.#runner.stop();
+    this.#acks.hurry();
     this.#grace ??= setTimeout(() => {
       // Timers run before I/O: after a blocking handler, a response may still lie unread.
       this.#grace = setTimeout(() => this.#hangUp.abort(), LAST_READ_MS);
@@ -146,52 +143,44 @@ class Worker {
   };
 
   async #poll() {
-    const mayGoOn = () => this.#isStopped || this.#mayPop;
     let backoff = new Backoff(this.#transport);
-    let hasPopped = false;
-    while (!this.#isStopped) {
+    for (let pop = this.#rules.nextPop(this.#runner.load(0)); pop; pop = await this.#nextPop()) {
       try {
-        await this.#pop();
+        await this.#pop(pop);
         backoff = new Backoff(this.#transport);
-        hasPopped = true;
       } catch (error) {
         if (this.#isStopped) return;
-        // A worker that has run outlasts a suspension, or a gateway's 404 during a restart.
-        const mayPass = error instanceof QueenError && (error.temporary || hasPopped);
-        if (!mayPass || error instanceof UnauthorizedError) throw error;
+        if (!(error instanceof QueenError)) throw error;
+        if (this.#rules.isFatal(error instanceof UnauthorizedError, error.temporary)) throw error;
         await sleep(backoff.delayMs(error), this.#stopped.signal);
       }
-      do {
-        await this.#until(mayGoOn);
-        await nextTurn(); // Jobs that end at the same moment share the next pop.
-      } while (!mayGoOn());
     }
   }
 
-  /** With an empty buffer, the pop waits for a job to end, so that it carries its acknowledgement. */
-  get #mayPop() {
-    const { idle, buffered, held, jobsLeft } = this.#runner;
-    return held < jobsLeft && (buffered === 0 ? idle > 0 : this.#prefetch.isLow(held));
-  }
-
-  #popSize() {
-    const { idle, held, jobsLeft } = this.#runner;
-    const wanted = this.#prefetch.wanted(idle, held);
-    const lane = this.#expectsOrder && idle > 0 ? (this.#settings.batch ?? ORDERED_BATCH) : 0;
-    return {
-      batch: Math.min(Math.max(wanted, lane), jobsLeft - held),
-      partitions: wanted < lane ? idle : wanted,
-    };
+  /** Resolves when a pop should leave, or with none at a stop. */
+  async #nextPop() {
+    const [rules, runner] = [this.#rules, this.#runner];
+    const decide = () => rules.nextPop(runner.load(runner.handlers.olderThan(rules.waitLimitMs)));
+    // This runs for each job, so a cheap estimate comes first.
+    const isDue = () => Boolean(rules.nextPop(runner.load(0)) && decide());
+    while (!this.#isStopped) {
+      await this.#until(() => this.#isStopped || isDue());
+      await nextTurn(); // Jobs that end at the same moment share the next pop.
+      const pop = decide();
+      if (pop) return pop;
+    }
+    return undefined;
   }
 
   /**
-   * @param {{ batch: number, partitions: number }} size
+   * @param {Pop} pop
    * @param {boolean} wait
    */
-  #popPath(size, wait) {
+  #popPath({ jobs, partitions }, wait) {
     const { queue, group, leaseSeconds } = this.#settings;
     const query = Object.entries({
-      ...size,
+      batch: jobs,
+      partitions,
       leaseSeconds,
       defaultDelivery: "jobs",
       wait,
@@ -201,19 +190,20 @@ class Worker {
     return `pop/queue/${encodeURIComponent(queue)}?${query.join("&")}`;
   }
 
-  async #pop() {
-    const acks = this.#acks.takeForPop();
+  /** @param {Pop} pop */
+  async #pop(pop) {
+    const acks = this.#acks.takeForPop(pop);
     const { untilEmpty } = this.#settings;
-    const { idle } = this.#runner;
+    const { idle } = pop;
     const mayBeLast = untilEmpty && this.#runner.isEmpty && !acks;
     if (mayBeLast) await this.#acks.flush(); // An acknowledgement can make further jobs due.
     if (mayBeLast && this.#isStopped) return;
-    const size = this.#popSize();
-    const wait = idle > 0 && !untilEmpty && (acks?.bytes ?? 0) <= LONG_POLL_BODY_BYTES_MAX;
+    const wait =
+      !untilEmpty && this.#rules.mayWait(pop, acks?.bytes ?? 0, Boolean(acks?.openRuns.size));
     const sentAt = performance.now();
     this.#acks.isPollWaiting = wait;
     const { result, chars } = await this.#transport
-      .exchange(acks ? "POST" : "GET", this.#popPath(size, wait), acks?.body, {
+      .exchange(acks ? "POST" : "GET", this.#popPath(pop, wait), acks?.body, {
         signal: this.#hangUp.signal,
       })
       .catch((error) => {
@@ -221,69 +211,64 @@ class Worker {
         throw error;
       })
       .finally(() => (this.#acks.isPollWaiting = false));
+    if (acks) this.#acks.confirmed(acks);
     if (acks && !result.acknowledged.repeated) this.#acks.logRefused(result.acknowledged.refused);
-    /** @type {PoppedMessage[]} */
-    const messages = result?.messages ?? [];
-    const allowsPrefetch = result?.prefetch === true;
     if (result?.undeclaredSpan) this.#transport.warnOnce(spanWarning(this.#settings));
-    // A partition may have only one job, so a pop is full with one for each that it has asked for.
-    this.#prefetch.popped(
-      Math.min(size.batch, size.partitions),
-      messages.length,
-      chars,
-      allowsPrefetch,
-    );
-    this.#pace(messages.length >= Math.max(1, idle));
-    if (messages.length > 0) await this.#start(this.#lanesOf(messages, sentAt), allowsPrefetch);
+    const lanes = this.#lanesOf(pop, result ?? {}, chars, sentAt);
+    if (lanes.length > 0) await this.#start(lanes);
     else if (mayBeLast) this.#stop();
     else if (idle > 0 && untilEmpty) {
       await this.#until(() => this.#runner.isEmpty, EMPTY_POLL_INTERVAL_MS);
     } else if (idle > 0 && !acks) {
       await sleep(sentAt + EMPTY_POLL_INTERVAL_MS - performance.now(), this.#stopped.signal);
     }
-    await sleep(this.#acks.pauseMs, this.#stopped.signal);
+    await sleep(this.#rules.pauseMs, this.#stopped.signal);
   }
 
   /**
-   * Near the rate limit, a pause leaves requests to producers, and lets jobs gather for a full pop.
-   * Further jobs would only queue behind those whose `complete` waits for its turn, so each of these
-   * extends it.
-   * @param {boolean} wasFull whether the last pop had a job for each idle handler
-   */
-  #pace(wasFull) {
-    const pauses = this.#runner.handlers.completing + (wasFull ? 1 : 2);
-    this.#acks.pauseMs = Math.min(this.#transport.shortfallMs * pauses, PAUSE_MS_MAX);
-  }
-
-  /**
-   * @param {PoppedMessage[]} messages
-   * @param {number} poppedAt
+   * Also tells the rules what the pop has brought.
+   * @param {Pop} pop
+   * @param {{ messages?: PoppedMessage[], prefetch?: boolean }} response
+   * @param {number} sizeBytes
+   * @param {number} sentAt
    * @returns {Lane[]}
    */
-  #lanesOf(messages, poppedAt) {
+  #lanesOf(pop, { messages = [], prefetch = false }, sizeBytes, sentAt) {
+    const ms = performance.now() - sentAt;
     const { queue, leaseSeconds } = this.#settings;
     const stopping = this.#jobsShouldEnd.signal;
     const all = messages.map((message) => new Delivery(queue, message, stopping));
-    const lease = new Lease(this.#transport, all, leaseSeconds, poppedAt);
-    // In a queue with both kinds, a pop for a whole lane could bring only jobs that must go back.
-    this.#sawUnordered ||= all.some(({ mode }) => mode === "shared");
-    this.#expectsOrder = !this.#sawUnordered;
-    const lanes = Map.groupBy(all, (each) =>
+    const parts = Map.groupBy(all, (each) =>
       each.mode === "shared" ? each : each.ids.partitionId,
     );
-    return Array.from(lanes.values(), (deliveries) => ({ deliveries, lease, hasEnded: false }));
+    this.#rules.popped(pop, {
+      jobs: all.length,
+      lanes: parts.size,
+      sizeBytes,
+      ms,
+      allowsPrefetch: prefetch,
+      hasUnordered: all.some(({ mode }) => mode === "shared"),
+      hasSuspect: all.some(({ suspect }) => suspect),
+    });
+    this.#rules.pace(this.#transport.shortfallMs, this.#runner.handlers.completing);
+    if (all.length === 0) return [];
+    const lease = new Lease(this.#transport, all, leaseSeconds, sentAt);
+    return Array.from(parts.values(), (deliveries) => ({
+      deliveries,
+      lease,
+      mayWait: prefetch,
+      hasEnded: false,
+    }));
   }
 
   /**
    * Starts the lanes of a pop, and resolves when the next pop may follow.
    * @param {Lane[]} popped
-   * @param {boolean} allowsPrefetch
    */
-  async #start(popped, allowsPrefetch) {
+  async #start(popped) {
     const lanes = this.#runner.parkHeldUp(popped);
     const suspect = lanes.find(({ deliveries }) => deliveries[0].suspect);
-    if (!suspect) return this.#runner.start(lanes, allowsPrefetch);
-    this.#prefetch.reset();
+    if (!suspect) return this.#runner.start(lanes, popped[0].mayWait);
     this.#runner.emptyBuffer();
     if (suspectSlot.isFree) {
       this.#runner.giveBack(lanes.filter((lane) => lane !== suspect));

@@ -6,46 +6,8 @@ import threading
 import unittest
 
 from queencell import AsyncQueen, InvalidRequest, Message, PayloadTooLarge, PermanentFailure, Queen
-from queencell._prefetch import BYTES_MAX, JOBS_MAX, Prefetch
 
 from cell import Relay, Tenant, eventually
-
-
-def after_full_pops(job_seconds, handlers=1, batch=None, job_bytes=100):
-    prefetch = Prefetch(handlers, batch)
-    prefetch.job_ended(job_seconds)
-    for _ in range(20):
-        prefetch.popped(10, 10, 10 * job_bytes, True)
-    return prefetch
-
-
-class Limit(unittest.TestCase):
-    def test_it_is_twenty_milliseconds_of_work_for_each_handler(self):
-        cases = [(0.003, 1), (0.003, 8), (0.021, 1), (0.045, 64)]
-        self.assertEqual([after_full_pops(*each).limit for each in cases], [6, 53, 0, 28])
-
-    def test_it_is_bounded_in_jobs_in_bytes_and_by_the_batch(self):
-        cases = [{}, {"job_bytes": BYTES_MAX // 4}, {"batch": 5}, {"batch": 1}]
-        self.assertEqual([after_full_pops(0, **each).limit for each in cases], [JOBS_MAX, 4, 4, 0])
-
-    def test_it_starts_at_none_and_grows_only_after_full_pops_that_allow_it(self):
-        prefetch, limits = Prefetch(1, None), []
-        prefetch.popped(1, 1, 100, True)
-        self.assertEqual(prefetch.limit, 0)
-        prefetch.job_ended(0)
-        for asked, got, allowed in [(2, 2, True), (3, 3, True), (5, 3, True), (4, 4, False), (1, 1, True)]:
-            prefetch.popped(asked, got, 100, allowed)
-            limits.append(prefetch.limit)
-        self.assertEqual(limits, [2, 4, 3, 0, 1])
-
-    def test_it_follows_the_recent_jobs(self):
-        prefetch = after_full_pops(3600)
-        for _ in range(20_000):
-            prefetch.job_ended(0)
-        self.assertEqual(prefetch.limit, JOBS_MAX)
-        for _ in range(200):
-            prefetch.job_ended(0.1)
-        self.assertEqual(prefetch.limit, 0)
 
 
 class Work(unittest.TestCase):

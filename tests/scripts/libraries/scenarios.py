@@ -276,12 +276,17 @@ def rate_limit(trial):
 
 def revoked_key(trial):
     trial.push("hold")
-    worker = trial.work()
+    worker = trial.start("work", 1, 600, 600)
     worker.prints("start hold")
     control_plane("DELETE", f"keys/{trial.key_id}")
     worker.release()
-    worker.prints("error unauthorized")
-    equal(worker.ends(), 1)
+    if trial.library == "java":  # Its worker runs in the background, where an exception would reach nobody.
+        eventually(lambda: worker.logged("refused unauthorized") >= 3, "the worker goes on trying")
+        worker.prints("unhealthy")
+        equal(worker.poll(), None)
+    else:
+        worker.prints("error unauthorized")
+        equal(worker.ends(), 1)
     trial.start("send", 1).prints("error unauthorized")
 
 
@@ -507,6 +512,43 @@ def fast_jobs(trial, event):
         # A crash can go back to an earlier job, but the jobs after that one then run again too.
         assert all(later <= earlier + 1 for earlier, later in pairwise([-1, *positions])), positions
         equal(positions[-1], len(names) - 1)
+
+
+def long_run(trial):
+    """With 15 idle handlers, the first pop takes the whole partition."""
+    names = [*numbers(9), "hold", "a", "b"]
+    trial.push(*names, partition="p")
+    relay = Relay()
+    worker = trial.work(concurrency=15, url=relay.url)
+    worker.prints("start hold")
+    time.sleep(0.6)  # The longest wait limit.
+    worker.release()
+    trial.drains()
+    equal(worker.jobs("start"), names)
+    pops = [each.response for each in relay.requests if "/pop/" in each.line and each.response.status_code == 200]
+    delivered = [(job["data"], job["deliveryAttempt"]) for pop in pops for job in pop.json()["messages"]]
+    equal(delivered, [(name, 1) for name in (*names, "a", "b")])
+
+
+def acknowledges_in_order(trial):
+    """The worker can't know that the first acknowledgement of a run has arrived, since its response stalls."""
+
+    def stall(response):
+        if "/ack/" in response.url.path:
+            stalled.set()
+            confirmed.wait()
+
+    trial.push("a", "hold", partition="p")
+    relay, stalled, confirmed = Relay(), threading.Event(), threading.Event()
+    relay.before_body = stall
+    worker = trial.work(concurrency=3, url=relay.url)
+    assert stalled.wait(PATIENCE_SECONDS)
+    worker.release()
+    worker.prints("end hold")
+    time.sleep(0.6)  # The longest that an acknowledgement waits for a pop.
+    assert not trial.is_drained(), "the second acknowledgement has left"
+    confirmed.set()
+    trial.drains()
 
 
 def chosen_retry_time(trial, mode):

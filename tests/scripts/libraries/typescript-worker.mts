@@ -6,9 +6,9 @@ import { setTimeout } from "node:timers/promises";
 import { type Job, PermanentFailure, Queen } from "queencell";
 
 const part = (name: string) => import(new URL(name, import.meta.resolve("queencell")).href);
-const { Prefetch } = await part("prefetch.js");
+const { Rules } = await part("rules.js");
 const { JobBuffer } = await part("job-buffer.js");
-const { Acks } = await part("acks.js");
+const { AckSender } = await part("ack-sender.js");
 
 const numbers = (count: number) => Array.from({ length: count }, (_, n) => n);
 
@@ -33,65 +33,11 @@ async function eventually(condition: () => unknown) {
   while (!(await condition())) await setTimeout(250);
 }
 
-/** A worker's `Prefetch` after a job of that time, and many full pops. */
-function grown({ jobMs = 0, handlers = 1, batch = Infinity, jobBytes = 100 }) {
-  const prefetch = new Prefetch(handlers, batch);
-  prefetch.jobEnded(jobMs);
-  for (const _ of numbers(20)) prefetch.popped(1, 1, jobBytes, true);
-  return prefetch;
-}
-
-test("prefetching is bounded in time, jobs and bytes", () => {
-  const cases = [
-    { jobMs: 21 },
-    { jobMs: 2 },
-    { jobMs: 50, handlers: 64 },
-    {},
-    { jobBytes: 1 << 20 },
-    { batch: 1 },
-  ];
-  assert.deepEqual(
-    cases.map((each) => grown(each).limit),
-    [0, 10, 25, 500, 4, 0],
-  );
-  assert.deepEqual(
-    [grown({}).wanted(1, 0), grown({}).wanted(0, 400), grown({}).wanted(300, 0)],
-    [250, 100, 300],
-  );
-});
-
-test("prefetching starts at none, and grows only after full pops", () => {
-  const prefetch = new Prefetch(1);
-  const after = (asked: number, got: number, allowed = true) => {
-    prefetch.popped(asked, got, 100, allowed);
-    return prefetch.limit;
-  };
-  assert.equal(after(1, 1), 0);
-  prefetch.jobEnded(0.01);
-  assert.deepEqual(
-    [after(2, 2), after(3, 3), after(5, 4), after(5, 2), after(3, 3, false)],
-    [2, 4, 4, 2, 0],
-  );
-});
-
-test("a pop leaves ahead when half of the prefetched jobs are left, unless the last was short", () => {
-  const prefetch = grown({ jobMs: 2 });
-  assert.deepEqual([prefetch.isLow(6), prefetch.isLow(5)], [false, true]);
-  prefetch.popped(20, 19, 100, true);
-  assert.equal(prefetch.isLow(1), false);
-});
-
-test("prefetching recovers from a very long job", () => {
-  const prefetch = grown({ jobMs: 3_600_000 });
-  for (const _ of numbers(20_000)) prefetch.jobEnded(0.01);
-  assert.equal(prefetch.limit, 500);
-});
-
 test("a pop takes as many acknowledgements as fit its body, and leaves the rest for the next", () => {
-  const acks = new Acks(null, "workers", 60);
+  const acks = new AckSender(null, "workers", 60, new Rules(1, null, 60_000));
   for (const offset of numbers(300)) acks.add([{ offset, transactionId: "€".repeat(100) }]);
   const pops = [];
-  for (let pop; (pop = acks.takeForPop());) pops.push(pop.body.constructor.of(pop.body));
+  for (let pop; (pop = acks.takeForPop({ idle: 0 }));) pops.push(pop.body.constructor.of(pop.body));
   assert.ok(pops.every((body) => Buffer.byteLength(body) <= 64 << 10));
   assert.deepEqual(
     pops.flatMap((body) => JSON.parse(body).acknowledgments.map((ack: any) => ack.offset)),
@@ -101,9 +47,10 @@ test("a pop takes as many acknowledgements as fit its body, and leaves the rest 
 
 test("the buffer is given back when its oldest lane is overdue, also if no timer could fire", async () => {
   const lanes = [{ deliveries: [1, 2] }, { deliveries: [3] }];
-  const byTimer = await new Promise((resolve) => new JobBuffer(resolve).add(lanes));
+  const rules = new Rules(1, null, 60_000);
+  const byTimer = await new Promise((resolve) => new JobBuffer(rules, resolve).add(lanes));
   const byClock: unknown[] = [];
-  const buffer = new JobBuffer((overdue: unknown[]) => byClock.push(...overdue));
+  const buffer = new JobBuffer(rules, (overdue: unknown[]) => byClock.push(...overdue));
   buffer.add(lanes);
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 110);
   assert.deepEqual([buffer.take(), buffer.jobs, byClock, byTimer], [undefined, 0, lanes, lanes]);
@@ -112,9 +59,9 @@ test("the buffer is given back when its oldest lane is overdue, also if no timer
 test("a worker prefetches, but nothing beyond maxJobs", async (t) => {
   const { queen, fill } = newTenant();
   await fill(60);
-  const popped = t.mock.method(Prefetch.prototype, "popped");
+  const popped = t.mock.method(Rules.prototype, "popped");
   await queen.work("jobs", () => {}, { maxJobs: 45 });
-  assert.ok(popped.mock.calls.some((call: any) => call.arguments[1] > 1));
+  assert.ok(popped.mock.calls.some((call: any) => call.arguments[1].jobs > 1));
   const { messages } = await queen.request("GET", "pop/queue/jobs?batch=60");
   assert.deepEqual(
     messages.map((message: any) => message.data),

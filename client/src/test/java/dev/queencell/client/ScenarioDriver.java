@@ -91,10 +91,9 @@ final class ScenarioDriver {
     return given == 0 ? none : Duration.ofSeconds(given);
   }
 
-  /** The Java loop never ends by itself: it reports a revoked key to its listener. */
-  private void work(QueenClient queen, int threads, List<String> seconds) {
+  private void work(QueenClient queen, int threads, List<String> seconds)
+      throws InterruptedException {
     int leaseSeconds = Integer.parseInt(seconds.getFirst());
-    var revoked = new CompletableFuture<Void>();
     var settings =
         Consumption.Settings.of("jobs", "workers")
             .withLeaseSeconds(leaseSeconds)
@@ -102,8 +101,8 @@ final class ScenarioDriver {
             .withThreads(threads)
             .withOnFailure(failure -> {
               System.out.println(failure.getMessage());
-              if (failure instanceof QueenStatusException refusal && refusal.status() == 401) {
-                revoked.completeExceptionally(failure);
+              if (failure instanceof QueenStatusException refusal) {
+                System.out.println("refused " + refusal.code());
               }
             });
     int maxOverdue = seconds.size() > 3 ? Integer.parseInt(seconds.get(3)) : threads;
@@ -121,7 +120,7 @@ final class ScenarioDriver {
       if (limit(seconds, 1, null) != null) {
         Thread.ofPlatform().daemon().start(() -> watchHealth(worker));
       }
-      revoked.join();
+      worker.await();
     }
   }
 

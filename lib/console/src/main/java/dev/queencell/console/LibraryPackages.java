@@ -27,20 +27,21 @@ import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 final class LibraryPackages {
   private static final String PYTHON_FILES =
       """
-      __init__.py _acks.py _calls.py _client.py _connections.py _errors.py _greenlets.py
-      _handler_calls.py _handlers.py _hedging.py _io_loop.py _job_buffer.py _job_state.py _lane.py
-      _lease.py _messages.py _options.py _overdue.py _payloads.py _prefetch.py _producer.py
-      _push_queue.py _receiver.py _responses.py _runner.py _signals.py _suspect_slot.py _targets.py
-      _threads.py _time_limits.py _timers.py _transport.py _turns.py _worker.py py.typed testing.py
+      __init__.py _ack_sender.py _acks.py _calls.py _client.py _connections.py _errors.py
+      _greenlets.py _handler_calls.py _handlers.py _hedging.py _io_loop.py _job_buffer.py
+      _job_state.py _lane.py _lease.py _messages.py _options.py _overdue.py _payloads.py
+      _producer.py _push_queue.py _receiver.py _responses.py _rules.py _runner.py _signals.py
+      _suspect_slot.py _targets.py _threads.py _time_limits.py _timers.py _transport.py _turns.py
+      _worker.py py.typed testing.py
       """;
   private static final String NPM_FILES =
       """
-      LICENSE package.json src/acks.js src/api.d.cts src/api.d.ts src/client.js src/errors.js
-      src/failures.js src/handlers.js src/hedging.js src/http-fetch.js src/http-node.js
-      src/index-node.js src/index.cjs src/index.js src/job-buffer.js src/job-state.js src/lease.js
-      src/messages.js src/prefetch.js src/producer.js src/push-queue.js src/receiver.js
-      src/runner.js src/signals.js src/suspect-slot.js src/targets.js src/testing.js src/timers.js
-      src/transport.js src/turns.js src/work-options.js src/worker.js
+      LICENSE package.json src/ack-sender.js src/acks.js src/api.d.cts src/api.d.ts src/client.js
+      src/errors.js src/failures.js src/handlers.js src/hedging.js src/http-fetch.js
+      src/http-node.js src/index-node.js src/index.cjs src/index.js src/job-buffer.js
+      src/job-state.js src/lease.js src/messages.js src/producer.js src/push-queue.js
+      src/receiver.js src/rules.js src/runner.js src/signals.js src/suspect-slot.js src/targets.js
+      src/testing.js src/timers.js src/transport.js src/turns.js src/work-options.js src/worker.js
       """;
   private static final LocalDateTime FILE_TIME = LocalDateTime.of(2000, 1, 1, 0, 0);
 
