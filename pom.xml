@@ -55,8 +55,8 @@
     <skipTests>false</skipTests>
 
     <!-- Peers of the workers' benchmark. -->
-    <amqp-client.version>5.38.0</amqp-client.version>
-    <db-scheduler.version>16.7.1</db-scheduler.version>
+    <amqp-client.version>5.39.0</amqp-client.version>
+    <db-scheduler.version>16.12.0</db-scheduler.version>
 
     <angus-mail.version>2.0.5</angus-mail.version>
     <archunit.version>1.5.1</archunit.version>

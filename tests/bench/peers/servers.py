@@ -17,7 +17,7 @@ import host
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-NATS, RABBITMQ, QUEEN_MQ = "2.15.3", "4.1.3", "1.3.0"
+NATS, RABBITMQ, QUEEN_MQ = "2.15.4", "4.2.5", "1.3.0"
 PASSWORD = secrets.token_hex(16)
 GO_ENV = os.environ | {"CGO_ENABLED": "0"}
 

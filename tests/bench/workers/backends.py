@@ -14,7 +14,7 @@ import host
 import peers
 import servers
 
-VALKEY = "9"
+VALKEY = "9.1.0"
 RESPONSE_SECONDS = 60
 
 
