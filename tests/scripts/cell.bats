@@ -37,7 +37,7 @@ teardown() {
 @test "up prints a line per step with its time, and then a summary" {
   run cat "$BATS_FILE_TMPDIR/up.out"
   for text in 'find a JDK' 'prepare the databases: pg is new, statepg is new' 'start queencell-pg and queencell-statepg' \
-    'start queencell-state, and train' 'start queencell-broker' 'register the cell: bench at' 'start queencell-proxy'; do
+    'start queencell-state, and train' 'start queencell-broker' 'register the cell: named bench,' 'start queencell-proxy'; do
     grep -qE "^ +[0-9]+\.[0-9] s  $text" <<<"$output"
   done
   has 'is up and healthy'

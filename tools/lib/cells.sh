@@ -38,7 +38,7 @@ register_cell() {
     rm -f -- "$(restored_mark)"
     return
   fi
-  STEP_NOTE="$QUEENCELL_CELL_SLUG at $QUEENCELL_BROKER_URL" HTTP_STATUS=404
+  STEP_NOTE="named $QUEENCELL_CELL_SLUG, with its broker at $QUEENCELL_BROKER_URL" HTTP_STATUS=404
   if [[ $QUEENCELL_STATEPG_MODE == external && -z $alone ]]; then join_cell; fi
   if [[ $HTTP_STATUS == 404 ]]; then
     tell_state POST /api/cp/cells "$(json_object "slug=$QUEENCELL_CELL_SLUG" "base_url=$QUEENCELL_BROKER_URL" "$(secret_field)" "${alone:+standby_urls:=[]}")"

@@ -58,7 +58,7 @@ public final class PointTable {
 
   static String render(Point point) {
     var table = new PointTable(point);
-    table.headline();
+    table.headline("point");
     for (var doubt : Doubt.of(point)) {
       table.row("", "DOUBTFUL: %s; %s".formatted(doubt.title(), doubt.evidence(point)));
     }
@@ -72,15 +72,24 @@ public final class PointTable {
   /** The table of a run that checks delivery, and makes no claim about speed. */
   static String renderBriefly(Point point) {
     var table = new PointTable(point);
-    table.headline();
+    table.headline("load test");
     table.load();
     table.cpu();
+    table.unitsLegend();
     table.latency();
     table.slownessNote();
     for (var doubt : Doubt.of(point)) {
       table.noteIf(!USUAL_AT_FIRST.contains(doubt), doubt.title());
     }
     return table.text.toString();
+  }
+
+  private void unitsLegend() {
+    if (!point.flag("tooFewForCosts")) {
+      row(
+          "",
+          "(state manages the tenants; pg and statepg are PostgreSQL, for messages and tenants)");
+    }
   }
 
   private void slownessNote() {
@@ -109,11 +118,11 @@ public final class PointTable {
             number("steadySeconds", 1));
   }
 
-  private void headline() {
+  private void headline(String subject) {
     var target = point.text("target");
     var id = point.summary().path("runId").asString(UNKNOWN);
     var way = target.isEmpty() ? "" : "  through " + target;
-    row("point", id, verdict() + way, point.heldRate().text());
+    row(subject, id, verdict() + way, point.heldRate().text());
   }
 
   private void load() {

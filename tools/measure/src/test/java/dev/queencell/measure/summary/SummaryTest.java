@@ -483,6 +483,13 @@ class SummaryTest {
   }
 
   @Test
+  void theBriefTableNeedsNoKnowledgeOfTheBenchmarkTools() {
+    var table = PointTable.renderBriefly(Point.of("r1", summary(record(), usage(), database())));
+    assertTrue(table.startsWith("load test   r1  PASS"), table);
+    assertTrue(table.contains("pg and statepg are PostgreSQL"), table);
+  }
+
+  @Test
   void aPointThatDeliversLateWithCpuToSpareHasAnUnknownLimit() {
     assertTrue(summary(record(), usage(), database()).path("rateHeld").booleanValue());
     var late = record();
