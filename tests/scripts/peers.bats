@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# How the benchmarks in tests/bench/peers and tests/bench/workers judge their runs. No server starts.
+# How the benchmarks in tests/bench/peers and tests/bench/workers judge their runs. No cell starts.
 
 load kit
 
@@ -13,4 +13,8 @@ load kit
 
 @test "the comparison of workers divides by the best peer, and by other checkouts" {
   python3 -B "$ROOT/tests/bench/workers/figures_test.py"
+}
+
+@test "the relay of the workers' benchmark delays bytes, and changes nothing else" {
+  python3 -B "$ROOT/tests/bench/workers/relay_test.py"
 }

@@ -6,12 +6,15 @@
 import argparse
 import contextlib
 import json
+import time
 import urllib.request
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
+import bench_cell
 import host
 import peers
+import relay
 import servers
 
 VALKEY = "9.1.0"
@@ -22,20 +25,33 @@ class Cell(servers.Cell):
     def __init__(self, options: argparse.Namespace) -> None:
         super().__init__(argparse.Namespace(**vars(options), rows=[], overloads=[]), "current", servers.ROOT)
 
-    def environment(self) -> dict[str, str]:
-        key = json.loads((self.home / "tenants.json").read_text())[0]["apiKey"]
-        return {"QUEEN_URL": self.url("PROXY"), "QUEEN_KEY": key}
+    def client_port(self) -> int:
+        return self.port_of("PROXY")
+
+    def environment(self, port: int) -> dict[str, str]:
+        return {"QUEEN_URL": f"http://127.0.0.1:{port}"}
+
+    def api_key(self) -> str:
+        """Of a tenant on the plan bench, which has no limits."""
+        return str(json.loads((self.home / "tenants.json").read_text())[0]["apiKey"])
+
+    def new_tenant(self, plan: str) -> str:
+        """Returns its API key."""
+        create = ["create", f"{plan}-{time.time_ns()}", "--plan", plan, "--json"]
+        return str(json.loads(host.run(servers.ROOT / "tools/tenant.sh", "--home", self.home, *create))["api_key"])
+
+    def port_of(self, name: str) -> int:
+        settings = dict(line.split("=", 1) for line in (self.home / "cell.env").read_text().splitlines() if "=" in line)
+        return int(settings[f"QUEENCELL_PORT_{name}"].strip("'"))
 
     def url(self, port_name: str) -> str:
-        settings = dict(line.split("=", 1) for line in (self.home / "cell.env").read_text().splitlines() if "=" in line)
-        port = settings[f"QUEENCELL_PORT_{port_name}"].strip("'")
-        return f"http://127.0.0.1:{port}"
+        return f"http://127.0.0.1:{self.port_of(port_name)}"
 
-    def requests(self) -> float:
-        return self.metric("PROXY_ADMIN", "queencell_proxy_requests_seconds_count")
-
-    def deliveries(self) -> float:
-        return self.metric("BROKER", "queen_process_pop_messages_total")
+    def counters(self) -> dict[str, float]:
+        return {
+            "requests": self.metric("PROXY_ADMIN", "queencell_proxy_requests_seconds_count"),
+            "deliveries": self.metric("BROKER", "queen_process_pop_messages_total"),
+        }
 
     def metric(self, port_name: str, name: str) -> float:
         """The sum of a metric's series."""
@@ -43,11 +59,12 @@ class Cell(servers.Cell):
             lines = page.read().decode().splitlines()
         return sum(float(line.split()[-1]) for line in lines if line.startswith((f"{name} ", f"{name}{{")))
 
-    def unacknowledged(self, queue: str) -> int:
-        url = f"{self.url('PROXY')}/api/v1/resources/queues/{queue}/depth?group=workers"
-        request = urllib.request.Request(url, headers={"Authorization": f"Bearer {self.environment()['QUEEN_KEY']}"})
-        with urllib.request.urlopen(request, timeout=RESPONSE_SECONDS) as response:
-            return int(json.load(response)["pending"])
+    def unacknowledged(self, queue: str, api_key: str) -> int:
+        client = bench_cell.Client(f"{self.url('PROXY')}/api/v1", {"Authorization": f"Bearer {api_key}"})
+        try:
+            return int(client.call(f"resources/queues/{queue}/depth?group=workers")["pending"])
+        except bench_cell.BenchError as error:
+            raise host.Failure(error) from error
 
 
 class Peer(servers.Peer):
@@ -56,8 +73,11 @@ class Peer(servers.Peer):
         self.folder = self.work / f"running-{system}"
         self.env["HOME"] = str(self.folder)
 
-    def environment(self) -> dict[str, str]:
-        return {"PEER_PORT": str(self.port), "PEER_PASSWORD": servers.PASSWORD}
+    def client_port(self) -> int:
+        return int(self.port)
+
+    def environment(self, port: int) -> dict[str, str]:
+        return {"PEER_PORT": str(port), "PEER_PASSWORD": servers.PASSWORD}
 
 
 class RabbitMq(servers.RabbitMq, Peer):
@@ -69,7 +89,10 @@ class Postgres(servers.OnPostgres, Peer):
         super().__init__(options, "PostgreSQL", "postgres")
 
     def configure(self) -> Any:
-        return self.configure_postgres(self.port)
+        command = self.configure_postgres(self.port)
+        # The programs of all libraries keep their pools open.
+        self.write("data/postgresql.conf", "max_connections = 300")
+        return command
 
     def ready(self) -> bool:
         return "ready to accept connections" in self.log.read_text()
@@ -99,6 +122,7 @@ KINDS: dict[str, type[Server]] = {"cell": Cell, "rabbitmq": RabbitMq, "postgres"
 class Running(NamedTuple):
     server: Server
     cgroup: str
+    relay: relay.Relay
 
 
 def named(names: set[str], options: argparse.Namespace) -> dict[str, Server]:
@@ -110,6 +134,14 @@ def named(names: set[str], options: argparse.Namespace) -> dict[str, Server]:
 
 
 @contextlib.contextmanager
-def running(server: Server) -> Iterator[Running]:
-    with peers.start(argparse.Namespace(port_base=server.port), server) as cgroup:
-        yield Running(server, cgroup)
+def running(chosen: dict[str, Server]) -> Iterator[dict[str, Running]]:
+    """The relays start last, because a server's start forks, which is unsafe beside threads."""
+    with contextlib.ExitStack() as up:
+        cgroups = {
+            name: up.enter_context(peers.start(argparse.Namespace(port_base=server.port), server))
+            for name, server in chosen.items()
+        }
+        yield {
+            name: Running(server, cgroups[name], up.enter_context(relay.in_front_of(server.client_port())))
+            for name, server in chosen.items()
+        }

@@ -16,12 +16,14 @@ from pathlib import Path
 
 import host
 import servers
+import workloads
 
 HERE = Path(__file__).resolve().parent
 LANGUAGES = ["java", "node", "python"]
 REPLY_SECONDS = 120
-COMMON = frozenset({"default", "8", "64", "sleep", "send", "latency"})
-OWN = COMMON | {"partitions", "mixed"}
+OWN = frozenset(workloads.ALL)
+DEFAULTS = frozenset({"default", "1ms", "5ms", "30ms"})
+COMMON = DEFAULTS | {"8", "64", "30ms-8", "sleep", "send", "latency"}
 
 
 @dataclass(frozen=True)
@@ -32,6 +34,8 @@ class Library:
     name: str
     server: str
     workloads: frozenset[str] = COMMON
+    jobs_per_round_trip: int = 1
+    """An estimate, which only sizes a first run."""
     label: str = ""
     checkout: Path = servers.ROOT
 
@@ -46,15 +50,15 @@ class Library:
 
 
 ALL = [
-    *(Library(language, "queencell", "cell", OWN) for language in LANGUAGES),
-    Library("java", "queencell-spring", "cell", frozenset({"default", "64", "partitions"})),
-    Library("java", "rabbitmq", "rabbitmq"),
-    Library("java", "db-scheduler", "postgres", frozenset({"default", "send"})),
-    Library("java", "db-scheduler-tuned", "postgres", frozenset({"8", "64", "sleep"})),
+    *(Library(language, "queencell", "cell", OWN, 250) for language in LANGUAGES),
+    Library("java", "queencell-spring", "cell", frozenset({"default", "64", "partitions"}), 250),
+    Library("java", "rabbitmq", "rabbitmq", COMMON, 250),
+    Library("java", "db-scheduler", "postgres", DEFAULTS | {"send"}),
+    Library("java", "db-scheduler-tuned", "postgres", frozenset({"8", "64", "30ms-8", "sleep"})),
     Library("node", "bullmq", "valkey"),
     Library("node", "graphile-worker", "postgres", COMMON | {"partitions"}),
     Library("node", "graphile-worker-tuned", "postgres", frozenset({"8", "64"})),
-    Library("python", "dramatiq", "rabbitmq"),
+    Library("python", "dramatiq", "rabbitmq", COMMON, 16),
     Library("python", "pgqueuer", "postgres"),
 ]
 
@@ -64,7 +68,7 @@ def chosen(options: argparse.Namespace) -> list[Library]:
     found = []
     for library in ALL:
         if library.language in options.languages and library.name in options.rows:
-            own = replace(library, workloads=library.workloads & set(options.workloads))
+            own = replace(library, workloads=library.workloads & {case.key for case in options.cases})
             found.append(own)
             for label, checkout in options.libraries if own.name == "queencell" else []:
                 found.append(replace(own, label=label, checkout=checkout, workloads=own.workloads & {*options.compare}))

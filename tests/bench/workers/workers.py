@@ -14,6 +14,7 @@ import sys
 import time
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1]))
 sys.path.append(str(Path(__file__).resolve().parents[1] / "peers"))
 
 import backends
@@ -21,7 +22,17 @@ import figures
 import host
 import libraries
 import peers
+import points
 import workloads
+
+round_trip = peers.whole(0, workloads.ROUND_TRIP_MS_MAX)
+
+
+def workload(text: str) -> tuple[str, list[int]]:
+    key, has_own, round_trips = text.partition("@")
+    if key not in workloads.ALL:
+        raise argparse.ArgumentTypeError(f"'{key}' is none of {', '.join(workloads.ALL)}")
+    return key, [round_trip(ms) for ms in round_trips.split(",")] if has_own else []
 
 
 def parse_options() -> argparse.Namespace:
@@ -35,7 +46,22 @@ def parse_options() -> argparse.Namespace:
 
     some("--languages", libraries.LANGUAGES, "whose libraries to measure")
     some("--rows", list(dict.fromkeys(each.name for each in libraries.ALL)), "the libraries to measure")
-    some("--workloads", list(workloads.ALL), "what each library runs, if it can")
+    parser.add_argument(
+        "--workloads",
+        nargs="+",
+        type=workload,
+        default=[(key, []) for key in workloads.ALL],
+        metavar="NAME[@MS,…]",
+        help="what each library runs, if it can; round trips after the @ replace --round-trips for that workload",
+    )
+    parser.add_argument(
+        "--round-trips",
+        nargs="+",
+        type=round_trip,
+        default=[0],
+        metavar="MS",
+        help="between each client and its server; 0 is plain loopback",
+    )
     parser.add_argument(
         "--libraries",
         nargs="+",
@@ -60,17 +86,27 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     if os.geteuid() != 0:
         parser.error("control groups need root; the servers run as unprivileged users")
+    options.cases = [workloads.Case(key, ms) for key, own in options.workloads for ms in own or options.round_trips]
     options.out = options.out or options.work / time.strftime("points-%Y%m%d-%H%M%S.jsonl")
     return options
 
 
-def measure(options: argparse.Namespace, benches: list[workloads.Bench]) -> None:
-    """The libraries take turns at each workload, so that a drift of the machine's speed hits them alike."""
-    for turn, key, bench in itertools.product(range(1, options.rounds + 1), options.workloads, benches):
-        if key in bench.library.workloads and not bench.has_failed:
+def warm_up(options: argparse.Namespace, benches: list[points.Bench]) -> None:
+    first_of_cell = next((bench for bench in benches if bench.is_of_cell), None)
+    for bench in benches:
+        client_seconds = options.warm / 10 if bench.library.language == "java" else 0
+        with bench.reporting_failure():
+            bench.warm_up(options.warm if bench is first_of_cell else client_seconds, options.cases)
+
+
+def measure(options: argparse.Namespace, benches: list[points.Bench]) -> None:
+    """The libraries take turns at each case, so that a drift of the machine's speed hits them alike."""
+    run_id = time.time_ns()  # --out may hold the rounds of other runs
+    for turn, case, bench in itertools.product(range(1, options.rounds + 1), options.cases, benches):
+        if case.key in bench.library.workloads and not bench.has_failed:
             with bench.reporting_failure():
-                point = bench.point(key)
-                peers.say(f"  round {turn}, {key}, {bench.library}: {point['rate']:,.0f}/s")
+                point = bench.point(case) | {"round": f"{run_id}-{turn}"}
+                peers.say(f"  round {turn}, {case}, {bench.library}: {point['rate']:,.0f}/s")
                 with options.out.open("a") as file:
                     print(json.dumps(point), file=file)
 
@@ -86,32 +122,19 @@ def run(options: argparse.Namespace) -> bool:
     options.out.touch()
     if not options.rounds:
         return True
-    succeeded, cell_warm_s = True, options.warm
-    with contextlib.ExitStack() as up:
-        running = {name: up.enter_context(backends.running(server)) for name, server in servers.items()}
-        for language in options.languages:
-            with contextlib.ExitStack() as programs:
-                benches = [
-                    workloads.Bench(library, running[library.server], options, programs)
-                    for library in chosen
-                    if library.language == language
-                ]
-                for bench in benches:
-                    with bench.reporting_failure():
-                        bench.warm_up(max(cell_warm_s * bench.is_of_cell, options.warm / 10 * (language == "java")))
-                    if bench.is_of_cell:
-                        cell_warm_s = 0
-                measure(options, benches)
-            succeeded &= not any(bench.has_failed for bench in benches)
-    return succeeded
+    with backends.running(servers) as running, contextlib.ExitStack() as programs:
+        benches = [points.Bench(library, running[library.server], options, programs) for library in chosen]
+        warm_up(options, benches)
+        measure(options, benches)
+    return not any(bench.has_failed for bench in benches)
 
 
 def main() -> int:
     options = parse_options()
     peers.take(options.work)
     succeeded = run(options)
-    points = [json.loads(line) for line in options.out.read_text().splitlines()]
-    print(*figures.tables(points), sep="\n", end="")
+    measured = [json.loads(line) for line in options.out.read_text().splitlines()]
+    print(*figures.tables(measured), sep="\n", end="")
     return 0 if succeeded else 1
 
 
