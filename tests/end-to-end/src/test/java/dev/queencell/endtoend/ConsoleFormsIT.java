@@ -37,10 +37,8 @@ class ConsoleFormsIT extends ConsoleFixture {
     assertEquals("{\"retryDelayMax\":120000}", saveOption("Maximum retry delay, ms", "2 min"));
     page.reload();
     assertEquals("{\"retryDelayMax\":null}", saveOption("Maximum retry delay, ms", ""));
-    assertThat(field("Maximum retry delay, ms")).hasValue("60000");
-    saveOption("Retry delay, ms", "5000");
     page.reload();
-    assertThat(field("Maximum retry delay, ms")).hasValue("60000");
+    assertThat(field("Maximum retry delay, ms")).isEmpty();
     aShorterLifeIsAskedAboutFirst();
   }
 

@@ -38,6 +38,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     expectRefusal(409);
     field("Delivery mode (FIFO or work queue)").selectOption("ordered");
     press("Save changes");
+    press("Change their mode");
     refuses("Delivery mode (FIFO or work queue)", "options.delivery can't change");
     look("work-queue-settings");
     follow("Status");
@@ -78,10 +79,11 @@ class ConsoleQueuesIT extends ConsoleFixture {
 
     cluster.ack("workers", last, "completed", null);
     follow("Settings");
-    assertThat(field(mode)).hasValue("jobs");
+    sees("In force: jobs for workers");
     field(mode).selectOption("ordered");
     field("Encrypt payloads").selectOption("false");
     press("Save changes");
+    press("Change their mode");
     sees("ordered delivery");
     page.reload();
     assertThat(field("Encrypt payloads")).hasValue("false");

@@ -46,6 +46,7 @@ class ConsoleSqsIT extends ConsoleFixture {
     follow("Settings");
     assertThat(field("Retention period, seconds")).isVisible();
     assertThat(field("Retry limit")).hasCount(0);
+    assertThat(field("Delivery mode (FIFO or work queue)")).hasCount(0);
     follow("Status");
     follow("failed");
     sees("Dead-letter queue of");

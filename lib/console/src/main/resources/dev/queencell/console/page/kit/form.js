@@ -118,7 +118,7 @@ export function Form({ action, danger, onSubmit, onInput, buttons, children }) {
     footer.current.scrollIntoView({ block: "nearest" });
     return () => fault.control?.removeAttribute("aria-invalid");
   }, [fault]);
-  async function run(form, answered) {
+  async function run(form, answered = []) {
     if (busy) return;
     const control = form.querySelector(":invalid");
     if (control) {
@@ -127,7 +127,7 @@ export function Form({ action, danger, onSubmit, onInput, buttons, children }) {
     }
     const sent = controlsOf(form).map((each) => [each, fields.get(each).read()]);
     function ask(question, answer) {
-      if (answer !== answered) throw Object.assign(new Error(question), { answer });
+      if (!answered.includes(answer)) throw Object.assign(new Error(question), { answer });
     }
     setState({ busy: true });
     try {
@@ -135,7 +135,7 @@ export function Form({ action, danger, onSubmit, onInput, buttons, children }) {
       for (const [each, value] of sent) fields.get(each).saved = value;
       setState({});
     } catch ({ message, field, answer }) {
-      setState({ fault: { message, answer, control: controlOf(form, field) } });
+      setState({ fault: { message, answer, answered, control: controlOf(form, field) } });
     }
   }
   function submit(event) {
@@ -148,7 +148,7 @@ export function Form({ action, danger, onSubmit, onInput, buttons, children }) {
   }
   const answer =
     fault?.answer &&
-    html`<button type="button" onClick=${(event) => run(event.target.form, fault.answer)}>${fault.answer}</button>`;
+    html`<button type="button" onClick=${(event) => run(event.target.form, [...fault.answered, fault.answer])}>${fault.answer}</button>`;
   return html`
     <form class="stack" novalidate onSubmit=${submit} onInput=${input}>
       ${children}

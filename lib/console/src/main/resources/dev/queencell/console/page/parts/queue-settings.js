@@ -8,15 +8,17 @@ import {
   html,
   notify,
   refresh,
+  requireUnchanged,
   route,
   session,
   useLoad,
+  useRef,
   useState,
+  valuesOf,
 } from "../kit.js";
 import { DELIVERIES, OPEN_DELIVERIES, isWorkQueue } from "./delivery.js";
+import { deliveryOf, modeChangeQuestion, valuesOfGroups } from "./group-options.js";
 import { configure } from "./queue-actions.js";
-
-const FIRST_DELAY_MS = 1000;
 
 /** By heading: name, label, default, and the choices of a word. */
 const OPTIONS = {
@@ -36,7 +38,7 @@ const OPTIONS = {
   ],
   Failures: [
     ["retryLimit", "Retry limit", 3],
-    ["retryDelay", "Retry delay, ms", FIRST_DELAY_MS],
+    ["retryDelay", "Retry delay, ms", 1000],
     ["retryDelayMax", "Maximum retry delay, ms", 60_000],
     [
       "retryLimitCounts",
@@ -111,6 +113,7 @@ const VARYING_DEFAULTS = {
   retentionEnabled: "set by the plan",
   completedRetentionSeconds: "set by the plan",
   retryLimit: "3, or 10 in the modes jobs and shared, or 12 with a target (webhook)",
+  retryLimitCounts: "failures, and leases that keep expiring",
   retryDelay: "1000, or 5000 with a target",
   retryDelayMax: "60000, or 3600000 with a target, or 0 once retryDelay is set",
 };
@@ -123,75 +126,118 @@ const saveOptions = (queue, options, { ask }) =>
     return configure(queue, options);
   });
 
-/** The API derives either end of the backoff from the other, unless the call or the queue has both. */
-function shownBackoff(sent, { retryDelay, retryDelayMax }) {
-  if (sent.retryDelay != null && retryDelayMax > 0) return { retryDelayMax };
-  const movesDelay = sent.retryDelayMax > 0 && retryDelay > 0 && retryDelay !== FIRST_DELAY_MS;
-  return movesDelay ? { retryDelay } : {};
-}
+/** The options whose value in force can differ between groups while the queue sets none. */
+const OF_GROUPS = ["delivery", "retryLimit", "retryDelay", "retryDelayMax"];
 
 /** In an SQS queue, the redrive policy and the visibility timeout take their place. */
-const NOT_IN_SQS = ["retryLimit", "retryDelay", "retryDelayMax", "retryLimitCounts"];
+const RETRIES = ["retryLimit", "retryDelay", "retryDelayMax", "retryLimitCounts"];
 const FOR_WORK_QUEUES = ["partitionConcurrency", "partitionRate", "partitionRateSeconds"];
 const FOR_SPAN = ["windowBuffer", "leaseDurability"];
 
-/** Why an option can't be changed in a queue of this mode; null when it can. */
-function obstacle(name, delivery) {
-  if (isWorkQueue({ delivery }))
-    return FOR_SPAN.includes(name) ? "Only in delivery mode span (cumulative acks)." : null;
-  return FOR_WORK_QUEUES.includes(name) ? "Only in delivery modes jobs, shared and ordered." : null;
+/** Why an option can't be changed in a queue whose groups have these modes; null when it can. */
+function obstacle(name, modes) {
+  if (FOR_SPAN.includes(name) && modes.some((delivery) => isWorkQueue({ delivery })))
+    return "Only in delivery mode span (cumulative acks).";
+  return FOR_WORK_QUEUES.includes(name) && modes.includes("span")
+    ? "Only in delivery modes jobs, shared and ordered."
+    : null;
 }
 
-function Options({ name: queue, options: stored, hasGroups, isSqs, hasTarget }) {
-  const options = {
-    // The API names the mode span only if that was declared.
-    delivery: hasGroups ? "span" : "",
-    ...stored,
-    // The API keeps dead letters while either of two options is on.
-    deadLetterQueue: stored.deadLetterQueue || stored.dlqAfterMaxRetries,
+const loadDetail = (queue) => get(route`/api/v1/resources/queues/${queue}`, { partitionLimit: 1 });
+
+/** The options of a queue's detail, with "" for a mode or a retry option that only has its default. */
+function ownOptions({ options, explicitOptions }) {
+  const unset = ["delivery", ...RETRIES].filter((name) => !explicitOptions.includes(name));
+  return { ...options, ...Object.fromEntries(unset.map((name) => [name, ""])) };
+}
+
+function valueOf(name, text, fallback) {
+  // The API ignores `encryptionEnabled: false`, which some clients send by default.
+  if (text === "" || (name === "encryptionEnabled" && text === "false")) return null;
+  if (typeof fallback === "boolean") return text === "true";
+  return typeof fallback === "string" ? text : Number(text);
+}
+
+/** Saves the fields that have changed, and returns the notice. */
+async function saveChanges({ name: queue, groups }, detail, form) {
+  const { changes, ask } = form;
+  const all = Object.values(OPTIONS).flat();
+  const changed = all.filter(([name]) => name in changes);
+  if (changed.length === 0) return "Nothing was changed.";
+  const question = changes.delivery && modeChangeQuestion(groups, changes.delivery);
+  if (question) ask(question, "Change their mode");
+  // The form may have filled this one in, only because it was not set.
+  if ("retryDelayMax" in changes) {
+    const [shown, current] = [detail, await loadDetail(queue)].map(ownOptions);
+    requireUnchanged("The maximum retry delay", shown.retryDelayMax, current.retryDelayMax);
+  }
+  const sent = Object.fromEntries(
+    changed.map(([name, , fallback]) => [name, valueOf(name, changes[name], fallback)]),
+  );
+  const { options: now, warning } = await saveOptions(
+    queue,
+    { ...sent, dlqAfterMaxRetries: sent.deadLetterQueue },
+    form,
+  );
+  // Some defaults depend on other options.
+  const followers = all
+    .filter(([name]) => !(name in sent) && name in now && now[name] !== detail.options[name])
+    .map(([name, label]) => ` “${label}” is now ${inWords(now[name])}.`);
+  const saved = `Saved ${changed.map(([, label]) => `“${label}”`).join(", ")}.${followers.join("")}`;
+  return warning ? `${saved} Warning: ${warning}.` : saved;
+}
+
+/**
+ * A delay without a maximum turns the exponential backoff off. So while the user types a delay, an
+ * unset maximum shows the one in force, until the user changes it. Returns the input handler.
+ */
+function useBackoffMaximum({ options, explicitOptions }) {
+  const filled = useRef("");
+  const isAtStake = !explicitOptions.includes("retryDelayMax") && options.retryDelayMax > 0;
+  if (!isAtStake) filled.current = "";
+  return ({ target: { name, form } }) => {
+    if (name !== "retryDelay" || !isAtStake) return;
+    const maximum = form.elements.retryDelayMax;
+    if (maximum.value !== filled.current) return;
+    const { retryDelay } = valuesOf(form);
+    filled.current = retryDelay && String(Math.max(options.retryDelayMax, Number(retryDelay) || 0));
+    maximum.value = filled.current;
   };
-  const [{ delivery = options.delivery }, setTexts] = useState({});
-  const textOf = (name, fallback) => String(options[name] ?? fallback);
-  function valueOf(name, text, fallback) {
-    // The API ignores `encryptionEnabled: false`, which some clients send by default.
-    if (text === "" || (name === "encryptionEnabled" && text === "false")) return null;
-    if (typeof fallback === "boolean") return text === "true";
-    return typeof fallback === "string" ? text : Number(text);
+}
+
+function Options({ queue, detail }) {
+  const { groups, sqs, target } = queue;
+  const own = ownOptions(detail);
+  const [{ delivery = own.delivery }, setTexts] = useState({});
+  const followDelay = useBackoffMaximum(detail);
+  const modes = delivery
+    ? [delivery]
+    : (groups.length > 0 ? groups : [detail.options]).map(deliveryOf);
+  const save = (_, form) => saveChanges(queue, detail, form).then(notify).finally(refresh);
+  function hint(name, fallback) {
+    const isUnset = OF_GROUPS.includes(name) && own[name] === "";
+    const inForce = isUnset && (valuesOfGroups(name, groups) || detail.options[name]?.toString());
+    return html`
+      ${inForce && html`<b>In force: ${inForce}</b><br />`}
+      ${name}, default ${VARYING_DEFAULTS[name] ?? inWords(fallback)}${name in ZERO_MEANS ? ` (0 = ${ZERO_MEANS[name]})` : ""}`;
   }
-  async function save(_, form) {
-    const { changes } = form;
-    const all = Object.values(OPTIONS).flat();
-    const changed = all.filter(([name]) => name in changes);
-    if (changed.length === 0) return notify("Nothing was changed.");
-    const sent = Object.fromEntries(
-      changed.map(([name, , fallback]) => [name, valueOf(name, changes[name], fallback)]),
-    );
-    const { options: now, warning } = await saveOptions(
-      queue,
-      { ...shownBackoff(sent, options), ...sent, dlqAfterMaxRetries: sent.deadLetterQueue },
-      form,
-    );
-    // Some defaults depend on other options.
-    const followers = all
-      .filter(([name]) => !(name in sent) && name in now && now[name] !== options[name])
-      .map(([name, label]) => ` “${label}” is now ${inWords(now[name])}.`);
-    const saved = `Saved ${changed.map(([, label]) => `“${label}”`).join(", ")}.${followers.join("")}`;
-    notify(warning ? `${saved} Warning: ${warning}.` : saved);
-    refresh();
-  }
+  const textOf = (name, fallback) => String(own[name] ?? fallback);
   // A value that the chosen mode refuses stays open, so that it can be reset in the same call.
   const isLocked = (name, fallback) =>
-    obstacle(name, delivery) !== null && textOf(name, fallback) === String(fallback);
+    obstacle(name, modes) !== null && textOf(name, fallback) === String(fallback);
+  // A mode that is set can't be unset once a group has popped.
+  const keepsMode = own.delivery && groups.length > 0;
   const field = ([name, label, fallback, choices]) => html`
-    <${Field} key=${name} name=${name} label=${label}
-      value=${textOf(name, fallback)} hint=${obstacle(name, delivery) ?? `${name}, default ${VARYING_DEFAULTS[name] ?? inWords(fallback)}${name in ZERO_MEANS ? ` (0 = ${ZERO_MEANS[name]})` : ""}`}
-      options=${typeof fallback === "boolean" ? YES_NO : name === "delivery" && hasGroups ? DELIVERIES : choices}
-      ...${typeof fallback === "number" && { type: "number", ...rangeOf(name, isSqs) }}
+    <${Field} key=${name} name=${name} label=${label} placeholder=${RETRIES.includes(name) && !choices ? "not set" : null}
+      value=${textOf(name, fallback)} hint=${obstacle(name, modes) ?? hint(name, fallback)}
+      options=${typeof fallback === "boolean" ? YES_NO : name === "delivery" && keepsMode ? DELIVERIES : choices}
+      ...${typeof fallback === "number" && { type: "number", ...rangeOf(name, Boolean(sqs)) }}
       disabled=${!session.may("admin") || isLocked(name, fallback)} />`;
-  const isOffered = ([name]) => !isSqs || hasTarget || !NOT_IN_SQS.includes(name);
+  const isOffered = ([name]) =>
+    !sqs || (name !== "delivery" && (target || !RETRIES.includes(name)));
   const cards = Object.entries(OPTIONS).map(
-    ([title, own]) => html`
-      <section class="card stack"><h2>${title}</h2><div class="fields">${own.filter(isOffered).map(field)}</div></section>`,
+    ([title, options]) => html`
+      <section class="card stack" onInput=${followDelay}><h2>${title}</h2><div class="fields">${options.filter(isOffered).map(field)}</div></section>`,
   );
   return session.may("admin")
     ? html`<${Form} action="Save changes" onSubmit=${save} onInput=${setTexts}>${cards}<//>`
@@ -199,7 +245,6 @@ function Options({ name: queue, options: stored, hasGroups, isSqs, hasTarget }) 
 }
 
 export function Settings({ queue }) {
-  const load = () => get(route`/api/v1/resources/queues/${queue.name}`, { partitionLimit: 1 });
-  const detail = useLoad(load, [queue.name]);
-  return html`<${Loaded} from=${detail}>${(data) => html`<${Options} ...${data} hasGroups=${queue.groups.length > 0} isSqs=${Boolean(queue.sqs)} hasTarget=${Boolean(queue.target)} />`}<//>`;
+  const load = useLoad(() => loadDetail(queue.name), [queue.name]);
+  return html`<${Loaded} from=${load}>${(detail) => html`<${Options} queue=${queue} detail=${detail} />`}<//>`;
 }

@@ -22,6 +22,7 @@ import {
 } from "../kit.js";
 import { PARTITIONS_LISTED, matches, oldestUnread, useCluster } from "../parts/cluster.js";
 import { isWorkQueue } from "../parts/delivery.js";
+import { deliveryOf } from "../parts/group-options.js";
 import { PushButton } from "../parts/push.js";
 import { Delete, Pause, Purge, Resume } from "../parts/queue-actions.js";
 import { Settings } from "../parts/queue-settings.js";
@@ -123,9 +124,12 @@ function Found({ queue, queues, query, features }) {
     href: link("queue", { ...of, tab }),
     current: tab === chosen.tab,
   }));
+  const readers = queue.groups.length > 0 ? queue.groups : [queue];
   const about = [
     ...(queue.sqs ? ["SQS queue"] : []),
-    ...(isWorkQueue(queue) ? [`${queue.delivery} delivery`] : []),
+    ...(readers.some(isWorkQueue)
+      ? [`${[...new Set(readers.map(deliveryOf))].sort().join(" and ")} delivery`]
+      : []),
     ...(queue.target ? [`calls ${queue.target.host}`] : []),
     some(queue.partitions, "partition"),
     some(queue.groups.length, "group"),
