@@ -52,7 +52,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
 
   private static final long PAUSE_MS_MAX = 1_000;
   private static final long CHANGES_PAUSE_MS = 1_000;
-  private static final long FULL_PAUSE_MS = 5_000;
+  private static final long FULL_PAUSE_MS = 3_000;
 
   /** After a start of broker or proxy, the idle clusters are read over so many rounds. */
   private static final int IDLE_ROUNDS = 5;

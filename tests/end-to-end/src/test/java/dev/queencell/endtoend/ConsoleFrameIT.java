@@ -152,10 +152,6 @@ class ConsoleFrameIT extends ConsoleFixture {
     assertThat(banner).containsText("Storage in use: completed messages");
     assertThat(banner).containsText("dead letters");
     assertThat(banner).containsText("The largest queues: mails");
-
-    cell.control("PUT", "/clusters/" + id + "/overrides", Map.of("max_retained_bytes", 100));
-    page.reload();
-    assertThat(banner).containsText("Pushes resume when usage falls to 90 B (90% of the quota)");
   }
 
   @Test

@@ -108,28 +108,38 @@ class ConsoleOperationsIT extends ConsoleFixture {
   }
 
   @Test
-  void aFullClusterIsShownAsTheBrokerSeesItWithTheQuotaThatIsEnough() {
+  void everyBlockIsShownAndOpenScreensFollowARaiseOfTheQuota() {
     cluster.set("overrides", Map.of("max_retained_bytes", 20 * 1024));
     cluster.push("orders", "p", Base64.getEncoder().encodeToString(noise(30 * 1024)));
     Await.until("pushes are refused", () -> pushStatus() == 403);
-    Await.until("that is reported", () -> overview().at("/storage/over_quota").asBoolean());
-    long stored = overview().at("/storage/retained_bytes").asLong();
+    cluster.set("overrides", Map.of("max_retained_bytes", 20 * 1024, "monthly_msgs_quota", 1));
+    cluster.set("status", Map.of("status", "push_blocked", "reason", "unpaid invoice"));
+    open(VIEWER, "usage");
+    var banner = page.getByRole(AriaRole.ALERT);
+    for (var block :
+        List.of("3 reasons", "unpaid invoice", "monthly message quota", "The storage is full")) {
+      assertThat(banner).containsText(block);
+    }
+    var gauge = named(AriaRole.GROUP, "Stored data");
+    assertThat(gauge).containsText("refusing requests");
+    look("three-blocks");
 
+    // Any quota above what is stored is enough.
+    long enough = overview().at("/storage/retained_bytes").asLong() + 1024;
+    cluster.set("status", Map.of("status", "active"));
+    cluster.set("overrides", Map.of("max_retained_bytes", enough));
+    assertThat(banner).hasCount(0);
+    assertThat(gauge).containsText("near the limit");
+    assertEquals(201, pushStatus());
+
+    cluster.set("overrides", Map.of("max_retained_bytes", 20 * 1024));
     open(OPERATOR, "tenant?tenant=acme&of=" + cluster.slug());
-    override("Stored data", "Stored data, bytes", Long.toString(stored + 1024));
-    sees("Saved, but pushes are still refused");
-    assertEquals(403, pushStatus());
-    var quota = "its quota is %d KiB".formatted(Math.round(stored / 1024.0) + 1);
-    follow("Tenants");
-    assertThat(page.locator(".strip:has-text('%s has used')".formatted(cluster.slug())))
-        .containsText(quota);
-    open(OPERATOR, "tenant?tenant=acme&of=" + cluster.slug());
-    var strip = page.locator(".strip:has-text('Pushes to %s are')".formatted(cluster.slug()));
-    assertThat(strip).containsText(quota);
-    var enough = strip.textContent().replaceFirst("(?s).*the quota is raised to (.*)\\..*", "$1");
-    override("Stored data", "Stored data, bytes", enough);
-    sees("Stored data in force: " + enough);
-    Await.until("the block has ended", () -> overview().get("push_block").isNull());
+    var strip = page.locator(".strip:has-text('storage of %s is full')".formatted(cluster.slug()));
+    assertThat(strip).containsText("its quota is 20 KiB");
+    look("tenant-full");
+    override("Stored data", "Stored data, bytes", Long.toString(enough + 1024));
+    sees("Stored data in force");
+    assertThat(strip).hasCount(0);
     assertEquals(201, pushStatus());
     cluster.set("overrides", Map.of());
   }

@@ -4,7 +4,6 @@ import { render, useErrorBoundary, useLayoutEffect } from "./preact.js";
 import {
   Badge,
   Loaded,
-  MINUTE_MS,
   Opens,
   Overlays,
   Screen,
@@ -24,6 +23,7 @@ import {
   session,
   signOut,
   useLoad,
+  usePoll,
   useRef,
   useState,
 } from "./kit.js";
@@ -91,7 +91,7 @@ function Content({ path, query, features }) {
 
 function Frame({ path, query }) {
   const hadRole = Boolean(session.cluster && session.role);
-  const cluster = useLoad(() => (hadRole ? get("/api/console/overview") : {}), [], MINUTE_MS);
+  const cluster = usePoll(() => (hadRole ? get("/api/console/overview") : {}));
   // The member may be removed while the page is open.
   const inCluster = hadRole && cluster.error?.code !== "forbidden";
   const { features = {} } = cluster.data ?? {};

@@ -135,7 +135,7 @@ public record ConsoleRoutes(
     var quota = limits.remove("monthly_msgs_quota");
     var month = YearMonth.now(ZoneOffset.UTC);
     boolean overQuota = cluster.at("/blocks/storage").booleanValue();
-    var response = cluster.deepCopy().retain("slug", "status");
+    var response = cluster.deepCopy().retain("slug", "status", "blocks");
     response.put("role", visit.role());
     response
         .putObject("plan")

@@ -3,7 +3,7 @@ import { Strip, bytes, dateTime, get, html, link, session, useLoad } from "../ki
 import { Closed } from "./closing.js";
 import { termText, termTitle } from "./plan.js";
 import { Contact } from "./service.js";
-import { storageBlockText } from "./storage.js";
+import { storageText } from "./storage.js";
 
 /** @typedef {{ completed_bytes: number, backlog_bytes: number, partition_bytes?: number, dead_letter_bytes: number }} Held */
 /** @typedef {Held & { state_bytes: number, timer_bytes: number, trace_bytes: number, queues: (Held & { name: string })[] }} Holdings */
@@ -12,7 +12,7 @@ import { storageBlockText } from "./storage.js";
  * @typedef {object} Overview
  * @property {string} [status]
  * @property {string | null} [status_reason]
- * @property {string | null} [push_block]
+ * @property {{ storage: boolean, monthly: boolean }} [blocks]
  * @property {{ retained_bytes: number, max_retained_bytes: number }} [storage]
  * @property {Holdings | null} [holdings]
  * @property {{ limit: string, used: number, max: number }[]} [warnings]
@@ -42,17 +42,26 @@ function WhatHolds({ of }) {
   return html`<p>Storage in use: ${kinds.join(", ")}.${queues}</p>`;
 }
 
-/** @param {Overview} overview */
-function blockOf({ push_block, storage, status, status_reason }) {
-  if (storage && push_block === "storage") {
-    const figures = storageBlockText(storage.retained_bytes, storage.max_retained_bytes);
-    return `The storage is full. ${figures} Purge a queue, shorten its retention, or ask the operator for a larger plan.`;
-  }
-  if (push_block)
-    return "The monthly message quota is used up. Ask the operator for a larger quota.";
-  if (status !== "push_blocked") return null;
+/**
+ * Every block in force, first the one that the tenant can do least about.
+ * @param {Overview} overview
+ */
+function blocksOf({ status, status_reason, blocks, storage, holdings }) {
   const why = status_reason ? `Reason: ${status_reason}` : "Ask the operator why.";
-  return `The operator has blocked pushes. Consumers still work. ${why}`;
+  return [
+    status === "push_blocked" &&
+      html`<p>The operator has blocked pushes. Consumers still work. ${why}</p>`,
+    blocks?.monthly &&
+      html`<p>The monthly message quota is used up. Ask the operator for a larger quota.</p>`,
+    blocks?.storage &&
+      storage &&
+      html`
+      <p>
+        The storage is full. ${storageText(storage.retained_bytes, storage.max_retained_bytes)}${" "}
+        To make room, purge a queue, shorten its retention, or ask the operator for a larger plan.
+      </p>
+      ${holdings && html`<${WhatHolds} of=${holdings} />`}`,
+  ].filter(Boolean);
 }
 
 /** @param {string | null} removalAt */
@@ -84,16 +93,18 @@ function Suspended({ message }) {
 /** @param {{ from: { data?: Overview, error?: Error & { code?: string } } }} load */
 export function ClusterNotices({ from: { data = {}, error } }) {
   if (error?.code === "cluster_suspended") return html`<${Suspended} message=${error.message} />`;
-  const block = blockOf(data);
+  const blocks = blocksOf(data);
+  const title =
+    blocks.length > 1
+      ? `Pushes are blocked for ${blocks.length} reasons, all of which must end`
+      : "Pushes are blocked";
   const near = (data.warnings ?? []).map(
     ({ limit, used, max }) =>
       `${termTitle(limit)}: ${termText(limit, used)} of ${termText(limit, max)}`,
   );
-  const held =
-    data.push_block === "storage" && data.holdings && html`<${WhatHolds} of=${data.holdings} />`;
   const usage = html`<a class="button" href=${link("usage")}>View usage</a>`;
   return html`
     <${Dormant} of=${data.dormant} />
-    ${block && html`<${Strip} tone="bad" title="Pushes are blocked">${block}${held}<${Contact} /><//>`}
+    ${blocks.length > 0 && html`<${Strip} tone="bad" title=${title}>${blocks}<${Contact} /><//>`}
     ${near.length > 0 && html`<${Strip} tone="warn" title="A quota is running out" actions=${usage}>${near.join(" · ")}<//>`}`;
 }

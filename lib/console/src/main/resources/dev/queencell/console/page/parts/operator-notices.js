@@ -2,7 +2,6 @@
 import { Strip, bytes, count, dateTime, del, html, notify, refresh, some } from "../kit.js";
 import { closingText } from "./closing.js";
 import { removalText } from "./cluster-notices.js";
-import { storageBlockText } from "./storage.js";
 
 /** @typedef {{ id: string, kind: string, created_at: string, payload: Record<string, any> }} Notice */
 
@@ -29,8 +28,6 @@ function textOf({ kind, payload, created_at }) {
   if (kind === "tenant_dormant") {
     return `Idle for ${some(payload.idle_days, "day")} as of ${when}. ${removalText(payload.removal_at)}`;
   }
-  if (kind === "cluster_storage_quota_blocked")
-    return storageBlockText(payload.retained_bytes, payload.max_retained_bytes);
   return kind.includes("storage")
     ? `${bytes(payload.retained_bytes)} of ${bytes(payload.max_retained_bytes)}`
     : `${count(payload.msgs)} of ${count(payload.monthly_msgs_quota)} messages`;

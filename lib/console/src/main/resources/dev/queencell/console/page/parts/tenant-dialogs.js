@@ -35,7 +35,7 @@ import {
   termTitle,
 } from "./plan.js";
 import { isShadowMode } from "./shadow-mode.js";
-import { StorageFull, shortageOf } from "./storage.js";
+import { StorageFull } from "./storage.js";
 
 /** Tone, name and effect. */
 const STATUSES = {
@@ -163,10 +163,8 @@ export function Override({ cluster, plan, name, proposed }) {
     const saved = await put(`/api/cp/clusters/${cluster.id}/overrides`, overrides);
     if (!(name in saved.limits)) return null;
     const limit = termText(name, saved.limits[name]);
-    if (isIdle) return `${title} saved: ${limit}. It is not enforced in shadow mode.`;
-    const shortage = name === "max_retained_bytes" && shortageOf(saved);
-    return shortage
-      ? `Saved, but pushes are still refused. ${shortage}`
+    return isIdle
+      ? `${title} saved: ${limit}. It is not enforced in shadow mode.`
       : `${title} in force: ${limit}.`;
   }
   const now = proposed ?? cluster.overrides[name];

@@ -16,6 +16,7 @@ import {
   serverNow,
   some,
   useLoad,
+  usePoll,
 } from "../kit.js";
 import { LastBackup, Recovery, needsBackup } from "../parts/backups.js";
 import { FailingMail } from "../parts/failing-mail.js";
@@ -109,8 +110,8 @@ function WaitingSignUps() {
     <//>`;
 }
 
-/** @param {object} query */
-const useStandings = (query) => useLoad(() => get("/api/cp/standings", query), [], POLL_MS);
+const loadTroubled = () => get("/api/cp/standings", { troubled: true, rows: TROUBLED_ROWS });
+const loadHeaviest = () => get("/api/cp/standings", { sort: "load", rows: HEAVIEST_ROWS });
 
 /** @param {Page} page */
 const troubled = (page) => html`
@@ -137,7 +138,7 @@ export default function Operations() {
       <${FailingMail} />
       <${TargetsOff} />
       <${WaitingSignUps} />
-      <${Loaded} from=${useStandings({ troubled: true, rows: TROUBLED_ROWS })}>${troubled}<//>
-      <${Loaded} from=${useStandings({ sort: "load", rows: HEAVIEST_ROWS })}>${heaviest}<//>
+      <${Loaded} from=${usePoll(loadTroubled)}>${troubled}<//>
+      <${Loaded} from=${useLoad(loadHeaviest, [], POLL_MS)}>${heaviest}<//>
     <//>`;
 }

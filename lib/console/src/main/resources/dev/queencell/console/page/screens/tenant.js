@@ -59,8 +59,6 @@ import { TenantTargets } from "../parts/tenant-targets.js";
 /** The broker's namespace without a tenant, which can't be purged. */
 const DEFAULT_NAMESPACE = "00000000-0000-0000-0000-000000000001";
 
-const REREAD_MS = 15_000;
-
 function Limits({ cluster, plans }) {
   const plan = plans.find(({ code }) => code === cluster.plan_code);
   const isShadow = useShadowMode();
@@ -200,10 +198,9 @@ function Clusters({ clusters, plans, cells, chosen }) {
 
 export default function Tenant({ query }) {
   const path = route`/api/cp/tenants/${query.tenant}`;
-  const load = useLoad(
+  const load = usePoll(
     () => Promise.all([get(path), get("/api/cp/plans"), get("/api/cp/cells")]),
     [path],
-    REREAD_MS,
   );
   function show([tenant, { plans }, { cells }]) {
     const { slug, name, status, clusters } = tenant;

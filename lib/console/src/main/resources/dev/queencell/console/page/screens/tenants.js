@@ -36,7 +36,7 @@ const SINGLE_MESSAGES = "single_msgs_per_sec";
 function TenantList({ query }) {
   const { search, status, idle_days, sort, order, offset } = query;
   const wanted = { search, status, idle_days, sort, order, offset, rows: PAGE_ROWS };
-  const load = useLoad(() => get("/api/cp/standings", wanted), [wanted]);
+  const load = usePoll(() => get("/api/cp/standings", wanted), [wanted]);
   // The rows stay while the next order loads, so that the pressed head of a column keeps the focus.
   const last = useRef();
   last.current = load.data ?? last.current;
@@ -105,7 +105,7 @@ export default function Tenants({ query }) {
   const load = useLoad(async () =>
     Object.assign(...(await Promise.all([get("/api/cp/plans"), get("/api/cp/cells")]))),
   );
-  const outbox = useLoad(() => get("/api/cp/outbox", { current: true }));
+  const outbox = usePoll(() => get("/api/cp/outbox", { current: true }));
   const tabs = [
     [undefined, "All tenants"],
     ["plans", "Plans"],

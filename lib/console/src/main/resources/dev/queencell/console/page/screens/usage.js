@@ -15,7 +15,7 @@ import {
   percent,
   some,
   sum,
-  useLoad,
+  usePoll,
 } from "../kit.js";
 import {
   LIMITS,
@@ -69,8 +69,11 @@ function Refusals({ refusals }) {
     <//>`;
 }
 
-const refuses = (refusals, name) =>
-  Object.keys(refusals).some((reason) => REFUSED_FOR[reason] === name);
+/** A quota refuses while its block is in force. Of any other limit, only the last minute tells. */
+function refuses({ blocks, recent_refusals }, name) {
+  const reasons = Object.entries({ ...recent_refusals, ...blocks });
+  return reasons.some(([reason, refusing]) => refusing && REFUSED_FOR[reason] === name);
+}
 
 function busiest(rows, name) {
   const minutes = Object.values(Object.groupBy(rows, (row) => row.minute));
@@ -126,7 +129,7 @@ function otherLimits({ limits, features }) {
 }
 
 export default function Usage({ query: { month = thisMonth() } }) {
-  const loaded = useLoad(() => load(month), [month]);
+  const loaded = usePoll(() => load(month), [month]);
   return html`
     <${Screen} title="Usage" actions=${html`<${Refresh} />`}
       about=${loaded.data && `Plan ${loaded.data.plan.code}. Requests and messages are counted at the proxy.`}>
@@ -135,7 +138,7 @@ export default function Usage({ query: { month = thisMonth() } }) {
         <${Tiles}>
           ${Object.keys(MEASURES).map(
             (name) => html`<${Gauge} name=${name} used=${data.used[name]} limit=${data.limits[name]}
-            isRefusing=${refuses(data.recent_refusals, name)} />`,
+            isRefusing=${refuses(data, name)} />`,
           )}
         <//>
         <${Section} title="Usage in ${month}" actions=${html`<${MonthFilter} month=${month} />`}>
