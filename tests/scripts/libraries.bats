@@ -13,7 +13,7 @@ setup_file() {
   need_jars_built
   BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
   export CELL_HOME=$FOLDER/home QUEENCELL_AOT=0
-  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=cell -addext subjectAltName=IP:127.0.0.1 \
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=cell -addext subjectAltName=IP:127.0.0.1,DNS:localhost,DNS:cell.test \
     -keyout "$FOLDER/key.pem" -out "$FOLDER/cert.pem"
   chmod a+r "$FOLDER/key.pem"
   copy_home "$CELL_HOME"

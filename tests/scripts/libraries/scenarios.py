@@ -52,7 +52,8 @@ all_ready = threading.Barrier(len(DRIVERS), timeout=PATIENCE_SECONDS)
 class Driver(subprocess.Popen):
     def __init__(self, command, url, key):
         self.folder = Path(tempfile.mkdtemp(dir=APP))
-        env = {**os.environ, "QUEEN_URL": url, "QUEEN_KEY": key}
+        # A real cell has a host name, and a library must resolve it.
+        env = {**os.environ, "QUEEN_URL": url.replace("127.0.0.1", "localhost"), "QUEEN_KEY": key}
         with open(self.folder / "output", "a") as output:
             super().__init__(command, cwd=self.folder, env=env, stdout=output, stderr=output)
 
