@@ -5,7 +5,6 @@ import contextvars
 import inspect
 import time
 from collections.abc import Awaitable, Callable
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import partial
 from typing import Any
@@ -16,7 +15,7 @@ from ._payloads import UndecodablePayload
 from ._threads import DaemonThreads
 
 # After so long, a thread lets the I/O loop start its next job. Under gevent nothing else makes it yield, and only then
-# does it notice the end of the main thread.
+# does it notice that the process is ending.
 TURN_SECONDS = 0.1
 GENERATOR_REFUSAL = "the handler is a generator, whose code would never run; remove its yield"
 
@@ -50,14 +49,11 @@ class HandlerCalls:
         self._loop = asyncio.get_running_loop()
         self._context = contextvars.copy_context()
         self._tasks: dict[Delivery, asyncio.Task[BaseException | None]] = {}
-        self._threads: DaemonThreads | ThreadPoolExecutor
-        self.close: Callable[[], None]
-        if options.get("timeout_seconds") or options.get("stop_timeout_seconds"):
-            self._threads = DaemonThreads(count_running)
-            self.close = self._threads.shutdown
-        else:
-            self._threads = ThreadPoolExecutor(options.get("concurrency", 1), "queencell-job")
-            self.close = partial(self._threads.shutdown, wait=False)
+        may_hang = options.get("timeout_seconds") or options.get("stop_timeout_seconds")
+        self._threads = DaemonThreads(count_running, finishes_at_exit=not may_hang)
+
+    def close(self) -> None:
+        self._threads.shutdown()
 
     def start(self, delivery: Delivery) -> None:
         """Runs this job, and those that `end` returns. Raises `RuntimeError` if its thread or loop is gone."""

@@ -174,7 +174,7 @@ class Handlers:
             return
         try:
             self._calls.start(delivery)
-        except RuntimeError as cause:  # No handler can start, as after the end of the main thread.
+        except RuntimeError as cause:  # No handler can start, as at the exit of the process.
             self.stop(cause)
             self._settle(delivery, given_back(delivery))
 

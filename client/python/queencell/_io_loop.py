@@ -10,7 +10,7 @@ import re
 import selectors
 import sys
 import threading
-from collections.abc import Coroutine
+from collections.abc import Callable, Coroutine
 from concurrent.futures import Future, InvalidStateError
 from contextlib import suppress
 from functools import cache
@@ -36,10 +36,27 @@ def _selector() -> selectors.BaseSelector:
     return Selector()
 
 
+class _Loop(asyncio.SelectorEventLoop):
+    """Not the application's kind of loop: uvloop would never yield to other greenlets."""
+
+    def run_in_executor[*Ts, T](self, executor: Any, func: Callable[[*Ts], T], *args: *Ts) -> asyncio.Future[T]:
+        """Resolves host names. Python closes its executors when the main thread ends, and a program may run on."""
+        result: Future[T] = Future()
+        result.set_running_or_notify_cancel()
+
+        def call() -> None:
+            try:
+                result.set_result(func(*args))
+            except Exception as error:
+                result.set_exception(error)
+
+        threading.Thread(target=call, name="queencell-lookup", daemon=True).start()
+        return asyncio.wrap_future(result, loop=self)
+
+
 @cache
 def _loop() -> asyncio.AbstractEventLoop:
-    # Not the application's kind of loop: uvloop would never yield to other greenlets.
-    loop = asyncio.SelectorEventLoop(_selector())
+    loop = _Loop(_selector())
     loop.set_exception_handler(_fail_calls_if_stuck)
     threading.Thread(target=_serve, args=[loop], name="queencell-io", daemon=True).start()
     return loop
@@ -83,10 +100,29 @@ def submit[T](call: Coroutine[Any, Any, T]) -> Future[T]:
     if sys.is_finalizing() or asyncio._get_running_loop() is io_loop:
         call.close()
         raise RuntimeError("a call can't run inside the library's own logging or encoding, or after Python has ended")
-    future = asyncio.run_coroutine_threadsafe(call, io_loop)
+    future: Future[T] = Future()
     _unfinished.add(future)
     future.add_done_callback(_unfinished.discard)
+    io_loop.call_soon_threadsafe(_start, io_loop, call, future)
     return future
+
+
+def _start[T](io_loop: asyncio.AbstractEventLoop, call: Coroutine[Any, Any, T], future: Future[T]) -> None:
+    """`run_coroutine_threadsafe` would take two more turns of the loop: one before the call, and one after it."""
+    task = io_loop.create_task(_resolve(future, call), eager_start=True)
+    future.add_done_callback(lambda _: future.cancelled() and io_loop.call_soon_threadsafe(task.cancel))
+
+
+async def _resolve[T](future: Future[T], call: Coroutine[Any, Any, T]) -> None:
+    with suppress(InvalidStateError):  # The caller has cancelled the call.
+        try:
+            result = await call
+        except asyncio.CancelledError:
+            future.cancel()
+        except BaseException as error:
+            future.set_exception(error)
+        else:
+            future.set_result(result)
 
 
 def run_blocking[T](call: Coroutine[Any, Any, T]) -> T:
