@@ -1,6 +1,7 @@
 """The calls that `Queen` and `AsyncQueen` share. Runs on the I/O loop, with the caller's context variables."""
 
 import asyncio
+import re
 from collections.abc import Coroutine, Mapping, Sequence
 from datetime import datetime
 from typing import Any
@@ -22,6 +23,7 @@ from ._worker import Worker
 KvOperations = Sequence[Mapping[str, Any]]
 # A program that runs without these would break its order, or store its secrets in the clear.
 ESSENTIAL_OPTIONS = frozenset({"delivery", "encryptionEnabled"})
+LONG_POLL_PATH = re.compile(r"(/api/v1/)?(pop|ephemeral/pop|fetch)\b")
 CURES: Mapping[type[QueenError], str] = {
     InvalidRequest: "correct its follow-ups or key-value operations",
     PayloadTooLarge: "shrink its follow-ups, or send them in pages with send_many, with fixed transaction ids",
@@ -46,9 +48,9 @@ class Calls:
         await self.transport.close()
 
     async def request(self, method: str, path: str, body: Any, idempotent: bool) -> Any:
-        return await self.transport.request(
-            method, path, body, idempotent=idempotent or method.upper() == "GET", may_wait=True
-        )
+        idempotent = idempotent or method.upper() == "GET"
+        may_wait = bool(LONG_POLL_PATH.match(path))
+        return await self.transport.request(method, path, body, idempotent=idempotent, may_wait=may_wait)
 
     async def declare(self, queue: str, options: QueueOptions) -> None:
         if options.get("encryption_enabled") is False:

@@ -216,12 +216,13 @@ class Queen(_Client):
     def request(self, method: str, path: str, body: Any = None, *, idempotent: bool = False) -> Any:
         """Calls any route, and returns its JSON. A path without a leading slash is below `/api/v1/`.
 
-        A request that the cell may have carried out is retried only if it is a GET or `idempotent`.
+        A request that the cell may have carried out is retried only if it is a GET or `idempotent`. Such a call
+        ends within `retry_seconds`, except that a pop or a fetch waits up to 65 s for each response.
         """
         return run_blocking(self._calls.request(method, path, body, idempotent))
 
     def close(self) -> None:
-        """Closes the connections."""
+        """Closes the connections. A later call opens new ones."""
         run_blocking(self._calls.close())
 
     def __enter__(self) -> Self:
@@ -303,7 +304,7 @@ class AsyncQueen(_Client):
         return await run(self._calls.request(method, path, body, idempotent))
 
     async def aclose(self) -> None:
-        """Closes the connections."""
+        """Closes the connections. A later call opens new ones."""
         await run(self._calls.close())
 
     async def __aenter__(self) -> Self:

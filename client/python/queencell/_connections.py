@@ -2,10 +2,10 @@
 
 import asyncio
 import io
+import ipaddress
 import os
 import ssl
 import string
-import sys
 import urllib.request
 import weakref
 from collections.abc import Callable, Mapping
@@ -17,10 +17,9 @@ import certifi
 from yarl import URL
 
 from ._errors import error_of
+from ._pool import Pool, on_stale_connection
 
 CONNECT_SECONDS = 10
-# Gateways and NATs drop idle connections without notice.
-IDLE_SECONDS = 5
 # aiohttp warns of a larger body unless it can send it in chunks.
 WHOLE_BODY_BYTES_MAX = 1 << 20
 NOT_SENT = (aiohttp.ClientConnectorError, aiohttp.ConnectionTimeoutError, aiohttp.ClientHttpProxyError)
@@ -30,17 +29,6 @@ class Response(NamedTuple):
     status: int
     headers: Mapping[str, str]
     body: bytes
-
-
-class _Connector(aiohttp.TCPConnector):
-    """A client need not be closed. At exit, aiohttp would warn, and after a fork close the parent's sockets."""
-
-    def __del__(self, _warnings: object = None) -> None:
-        pass
-
-    @property
-    def closed(self) -> bool:
-        return sys.is_finalizing() or super().closed
 
 
 class Connections:
@@ -56,13 +44,28 @@ class Connections:
         self._session: aiohttp.ClientSession | None = None
 
     async def close(self) -> None:
-        await self._open().close()
+        """The next request opens connections again."""
+        if session := self._session:
+            self._session = None
+            self._closer.detach()
+            await session.close()
+
+    def distrust_idle(self) -> None:
+        if self._session:
+            self._pool.distrust_idle()
 
     async def request(
-        self, method: str, path: str, body: bytes | None, seconds: float, on_headers: Callable[[], None]
+        self,
+        method: str,
+        path: str,
+        body: bytes | None,
+        seconds: float,
+        on_headers: Callable[[], None],
+        on_stale: Callable[[], None] | None,
     ) -> Response:
         """Makes one attempt, in which the cell may be silent for `seconds`. Raises `Unavailable` without a response."""
         connect_seconds = min(seconds, CONNECT_SECONDS)
+        on_stale_connection.set(on_stale)
         try:
             async with asyncio.timeout(connect_seconds + seconds):  # aiohttp has no limit for a stalled upload.
                 response = await self._open().request(
@@ -80,6 +83,7 @@ class Connections:
                 on_headers()
                 return Response(response.status, response.headers, await response.read())
         except (aiohttp.ClientError, OSError) as cause:
+            self.distrust_idle()
             text = f"no response from {self._url}: {type(cause).__name__}: {cause}"
             error = error_of(0, {"code": "connection_failed", "error": text})
             error.in_doubt = not isinstance(cause, NOT_SENT)
@@ -89,17 +93,11 @@ class Connections:
 
     def _open(self) -> aiohttp.ClientSession:
         if self._session is None:
-            connector = _Connector(
-                ssl=self._tls,
-                limit=0,  # A lease renewal must never wait for a connection that a long poll holds.
-                keepalive_timeout=IDLE_SECONDS,
-                resolver=aiohttp.ThreadedResolver(),  # aiodns, if it is installed, does not survive a fork.
-                use_dns_cache=False,
-            )
-            self._session = session = aiohttp.ClientSession(connector=connector, middlewares=[_without_retry])
+            self._pool = Pool(self._tls)
+            self._session = session = aiohttp.ClientSession(connector=self._pool, middlewares=[_without_retry])
             loop = asyncio.get_running_loop()
-            closer = weakref.finalize(self, loop.call_soon_threadsafe, lambda: loop.create_task(session.close()))
-            closer.atexit = False  # The application's exit handlers may still send.
+            self._closer = weakref.finalize(self, loop.call_soon_threadsafe, lambda: loop.create_task(session.close()))
+            self._closer.atexit = False  # The application's exit handlers may still send.
         return self._session
 
 
@@ -121,8 +119,17 @@ def _tls_context(ca_file: str | None) -> ssl.SSLContext:
     return ssl.create_default_context(cafile=ca_file or certifi.where())
 
 
+def _is_loopback(host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host.rstrip(".").rpartition(".")[2] == "localhost"
+
+
 def _proxy_for(url: URL) -> tuple[URL | None, dict[str, str] | None]:
     """The proxy, and its credentials as a header, since errors name its URL."""
+    if _is_loopback(url.host or ""):
+        return None, None
     proxies = urllib.request.getproxies()
     named = proxies.get(url.scheme) or proxies.get("all")
     if not named or any(map(urllib.request.proxy_bypass, (f"{url.host}", f"{url.host_subcomponent}:{url.port}"))):

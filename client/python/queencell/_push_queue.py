@@ -5,6 +5,7 @@ import copy
 import math
 import time
 from collections import deque
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
@@ -12,7 +13,7 @@ from itertools import islice
 from typing import Any
 
 from ._errors import PayloadTooLarge, QueenError, QueueFull, RateLimited, error_of
-from ._hedging import hedged
+from ._hedging import Hedging
 from ._messages import Message, Receipt
 from ._transport import BACKOFF_FIRST_SECONDS, RESPONSE_SECONDS, Backoff, Transport
 
@@ -20,6 +21,8 @@ BATCH_MESSAGES_MAX = 1000
 # On a slow line, a push and the halves of a refused one must arrive well within a send's time limit.
 BATCH_BYTES_MAX = 512 << 10
 SMALL_BATCH_MESSAGES = 10
+# On a slow line, a larger push would still be uploading when it is repeated for the sake of a stale connection.
+STALE_CONNECTION_BYTES_MAX = 64_000
 # New sends wait behind a pause, so it is short, unless `Retry-After` asks for more.
 PAUSE_SECONDS_MAX = 1
 # A single message can get a whole push refused with one of these.
@@ -50,6 +53,7 @@ class Send:
         self.queues = {entry.message.queue for entry in entries}
         self.in_flight = False
         self.outcome: asyncio.Future[Exception | None] = asyncio.Future()
+        self.timer: asyncio.TimerHandle
         self._seconds = seconds
         self.start_deadline()
 
@@ -110,25 +114,36 @@ class PushQueue:
         self._arrived = asyncio.Event()
         self._batch_max = BATCH_MESSAGES_MAX
         self._paced_until = 0.0
+        self._pushing: asyncio.Task[None] | None = None
 
     async def send(self, entries: list[Entry], seconds: float, *, is_strict: bool) -> None:
         send = Send(entries, seconds, is_strict)
-        if not self._sends:
+        if not self._pushing:
             self._start()
         self._sends[send] = None
         self._arrived.set()
+        self._watch_deadline(send)
         try:
-            while not send.outcome.done():
-                await asyncio.wait([send.outcome], timeout=send.deadline - time.monotonic())
-                if time.monotonic() >= send.deadline:
-                    timeout = {"code": "timeout", "error": "the cell did not confirm the send in time"}
-                    send.end(self._held_by(send) or self._error or error_of(0, timeout))
-            if error := send.outcome.result():
+            if error := await send.outcome:
                 raise error
         finally:
+            send.timer.cancel()
             del self._sends[send]
-            if not self._sends:
+            if self._pushing and not self._sends:
                 self._pushing.cancel()
+                self._pushing = None
+
+    def _watch_deadline(self, send: Send) -> None:
+        """A restart of the deadline sets no timer, because one push can restart thousands."""
+
+        def check(watched: float) -> None:
+            if send.deadline > watched:
+                self._watch_deadline(send)
+            else:
+                timeout = {"code": "timeout", "error": "the cell did not confirm the send in time"}
+                send.end(self._held_by(send) or self._error or error_of(0, timeout))
+
+        send.timer = asyncio.get_running_loop().call_at(send.deadline, check, send.deadline)
 
     def _start(self) -> None:
         self._size = self._batch_max
@@ -143,14 +158,18 @@ class PushQueue:
 
     async def _push_all(self) -> None:
         # The HTTP client can swallow a cancellation that coincides with one of its own.
-        while self._sends and self._pushing is asyncio.current_task():
-            await asyncio.sleep(self._paced_until - time.monotonic())
+        while self._pushing is asyncio.current_task():
+            if all(send.outcome.done() for send in self._sends):
+                self._pushing = None
+                return
+            if (pause := self._paced_until - time.monotonic()) > 0:
+                await asyncio.sleep(pause)
             batch = self._take()
             try:
                 await (self._push(batch) if batch else self._wait_for_sends())
             except QueenError as error:
                 await self._recover(batch, error)
-            except Exception as error:  # The client is closed, or the response is not a cell's.
+            except Exception as error:  # The response is not a cell's.
                 for send in batch:
                     send.end(error)
 
@@ -210,23 +229,31 @@ class PushQueue:
         size_bytes = sum(len(entry.json) for entries in batch.values() for entry in entries)
         for send in batch:
             send.in_flight = True
+        hedging = Hedging(
+            partial(self._attempt, batch, is_repeat=True),
+            lambda: max(send.backoff.silence_seconds(size_bytes, self._silence_seconds_max) for send in batch),
+        )
+        stale_silence = min(send.backoff.stale_silence_seconds() for send in batch)
+        accepts_stale = stale_silence > 0 and size_bytes <= STALE_CONNECTION_BYTES_MAX
+        on_stale = partial(hedging.repeat_after, stale_silence) if accepts_stale else None
         try:
-            return await hedged(
-                partial(self._attempt, batch),
-                lambda: max(send.backoff.silence_seconds(size_bytes, self._silence_seconds_max) for send in batch),
-            )
+            return await hedging.first_outcome(self._attempt(batch, on_stale=on_stale))
         finally:
             for send in batch:
                 send.in_flight = False
 
-    async def _attempt(self, batch: Batch, is_repeat: bool) -> tuple[Batch, list[dict[str, Any]]]:
+    async def _attempt(
+        self, batch: Batch, *, is_repeat: bool = False, on_stale: Callable[[], None] | None = None
+    ) -> tuple[Batch, list[dict[str, Any]]]:
         """Pushes the sends that have not ended, and returns them with their results."""
         batch = {send: entries for send, entries in batch.items() if send in self._sends}
         entries = [entry for each in batch.values() for entry in each]
         for entry in entries:
             entry.in_doubt |= is_repeat
         body = b'{"items":[%b]}' % b",".join(entry.json for entry in entries)
-        results = await self._transport.attempt("POST", "push", body) if entries else []
+        if not entries:
+            return batch, []
+        results = await self._transport.attempt("POST", "push", body, is_repeat=is_repeat, on_stale=on_stale)
         for warning in {result["warning"] for result in results if "warning" in result}:
             self._transport.warn_once(warning)
         return batch, results

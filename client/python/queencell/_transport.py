@@ -12,7 +12,7 @@ from typing import Any
 
 from ._connections import Connections, Response
 from ._errors import QueenError, RateLimited, error_of
-from ._hedging import hedged
+from ._hedging import Hedging
 from ._messages import Encoder, encode
 
 log = logging.getLogger("queencell")
@@ -23,6 +23,7 @@ SLOW_UPLOAD_BYTES_PER_SECOND = 64_000
 ATTEMPT_SECONDS_MIN = 2
 # A busy cell may hold a response back for 28 s.
 SILENCE_SECONDS_MAX = 30
+STALE_SILENCE_SECONDS_MAX = 1
 # Pushes, pops and `complete` slow down when less than this part of the plan's burst of requests is left.
 RESERVE_OF_BURST = 0.4
 RATE_LIMIT_WARNING = "the plan's rate limit is reached, so sends and jobs wait; batches and concurrency save requests"
@@ -55,6 +56,10 @@ class Backoff:
             return math.inf
         half = (self._deadline - time.monotonic()) / 2
         return min(max(half, ATTEMPT_SECONDS_MIN), seconds_max) + size_bytes / SLOW_UPLOAD_BYTES_PER_SECOND
+
+    def stale_silence_seconds(self) -> float:
+        """The same on a stale connection. If it is not positive, no repeat could make up for a dead connection."""
+        return min((self._deadline - time.monotonic()) / 2, STALE_SILENCE_SECONDS_MAX)
 
     def allows_retry(self, error: QueenError) -> bool:
         return error.temporary and time.monotonic() + error.retry_after < self._deadline
@@ -130,9 +135,10 @@ class Transport:
     async def _hedged(self, method: str, path: str, body: bytes, backoff: Backoff) -> Any:
         async def attempt(is_repeat: bool) -> Any:
             backoff.in_doubt |= is_repeat
-            return await self.attempt(method, path, body, backoff.attempt_seconds())
+            return await self.attempt(method, path, body, backoff.attempt_seconds(), is_repeat=is_repeat)
 
-        return await hedged(attempt, lambda: backoff.silence_seconds(len(body)))
+        hedging = Hedging(lambda: attempt(True), lambda: backoff.silence_seconds(len(body)))
+        return await hedging.first_outcome(attempt(False))
 
     async def attempt(
         self,
@@ -142,12 +148,20 @@ class Transport:
         seconds: float = RESPONSE_SECONDS,
         on_headers: Callable[[], None] = lambda: None,
         decode: Callable[[bytes], Any] = json.loads,
+        *,
+        is_repeat: bool = False,
+        on_stale: Callable[[], None] | None = None,
     ) -> Any:
-        """Sends one request, and returns the JSON of the response, or None if the response has no body."""
+        """Sends one request, and returns the JSON of the response, or None if the response has no body.
+
+        A repeat gets a new connection. Only a request with `on_stale` may get a stale one, and is then told so.
+        """
+        if is_repeat:
+            self._connections.distrust_idle()
         content = self._content(body)
         seconds += len(content or b"") / SLOW_UPLOAD_BYTES_PER_SECOND
         path = path if path.startswith("/") else f"/api/v1/{path}"
-        response = await self._connections.request(method, path, content, seconds, on_headers)
+        response = await self._connections.request(method, path, content, seconds, on_headers, on_stale)
         self.spare_requests, self.shortfall_seconds = _headroom(response.headers)
         if response.status == 429 and (limit := LONG_POLL_LIMIT.search(response.body)):
             self.warn_once(limit[0].decode(errors="replace"))

@@ -29,7 +29,7 @@ final class LibraryPackages {
       """
       __init__.py _ack_sender.py _acks.py _calls.py _client.py _connections.py _errors.py
       _greenlets.py _handler_calls.py _handlers.py _hedging.py _io_loop.py _job_buffer.py
-      _job_state.py _lane.py _lease.py _messages.py _options.py _overdue.py _payloads.py
+      _job_state.py _lane.py _lease.py _messages.py _options.py _overdue.py _payloads.py _pool.py
       _producer.py _push_queue.py _receiver.py _responses.py _rules.py _runner.py _signals.py
       _suspect_slot.py _targets.py _threads.py _time_limits.py _timers.py _transport.py _turns.py
       _worker.py py.typed testing.py
