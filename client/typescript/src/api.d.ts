@@ -120,7 +120,10 @@ export class Queen {
    */
   work<T = any>(queue: string, handler: Handler<T>, options?: WorkOptions): Promise<void>;
 
-  /** For a liveness probe: false while all handlers of a worker hang beyond their time limit. Sends no request. */
+  /**
+   * For a liveness probe: false while all handlers of a worker hang beyond their time limit, or if the
+   * URL or the key is missing. Sends no request.
+   */
   isHealthy(): boolean;
 
   /**
@@ -145,6 +148,7 @@ export class Queen {
   /**
    * Calls any route, and resolves to its JSON. A path without a leading slash is below `/api/v1/`.
    * A request that the cell may have carried out is retried only if it is a GET or `idempotent`.
+   * Such a call ends within `retrySeconds`, except that a pop or a fetch waits up to 65 s for each response.
    */
   request<T = any>(
     method: string,
@@ -191,9 +195,9 @@ export class RecordingQueen extends Queen {
 export function makeJob<T>(data: T, fields?: Partial<Omit<Job, "data">>): Job<T>;
 
 export interface QueenOptions {
-  /** The cell's URL; `QUEEN_URL` by default. */
+  /** The cell's URL; `QUEEN_URL` by default. If both are missing, each call rejects with a `TypeError`. */
   url?: string;
-  /** The API key; `QUEEN_KEY` by default. */
+  /** The API key; `QUEEN_KEY` by default. If both are missing, each call rejects with a `TypeError`. */
   key?: string;
   /** How long a call may wait and retry without progress; 60 by default. With 0 it makes one attempt. */
   retrySeconds?: number;

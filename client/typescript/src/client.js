@@ -20,6 +20,9 @@ import { Worker } from "./worker.js";
 
 // A program that runs without these would break its order, or store its secrets in the clear.
 const ESSENTIAL_OPTIONS = ["delivery", "encryptionEnabled"];
+const LONG_POLL_PATH = /^(\/api\/v1\/)?(pop|ephemeral\/pop|fetch)\b/;
+const URL_ADVICE = "pass url or set QUEEN_URL, beginning with https:// or http://";
+const KEY_ADVICE = "pass key or set QUEEN_KEY to an API key";
 
 /**
  * A secret file ends in a newline, and Docker keeps the quotes of an environment file.
@@ -33,7 +36,9 @@ const isAlwaysRefused = (error) =>
 
 /** @implements {api.Queen} */
 class Queen {
-  #transport;
+  /** A build loads modules without their secrets, so a missing setting fails only a call. */
+  #missingSetting;
+  #uncheckedTransport;
   #producer;
   #turns;
   /** @type {Set<Worker>} */
@@ -49,13 +54,21 @@ class Queen {
       "",
     );
     const key = unquoted(options.key ?? env.QUEEN_KEY ?? "").replace(/^Bearer /, "");
-    if (!/^https?:\/\//.test(url)) {
-      throw new TypeError("pass url or set QUEEN_URL, beginning with https:// or http://");
-    }
-    if (!/^[ -~]+$/.test(key)) throw new TypeError("pass key or set QUEEN_KEY to an API key");
-    this.#transport = new Transport({ url, key, retrySeconds, logger });
-    this.#producer = new Producer(this.#transport);
-    this.#turns = new Turns(this.#transport);
+    if (url && !/^https?:\/\//.test(url)) throw new TypeError(URL_ADVICE);
+    if (/[^ -~]/.test(key)) throw new TypeError(KEY_ADVICE);
+    if (!url || !key) this.#missingSetting = url ? KEY_ADVICE : URL_ADVICE;
+    this.#uncheckedTransport = new Transport({ url, key, retrySeconds, logger });
+    this.#producer = new Producer(this.#uncheckedTransport);
+    this.#turns = new Turns(this.#uncheckedTransport);
+  }
+
+  get #transport() {
+    this.#checkSettings();
+    return this.#uncheckedTransport;
+  }
+
+  #checkSettings() {
+    if (this.#missingSetting) throw new TypeError(this.#missingSetting);
   }
 
   /** @type {api.Queen["send"]} */
@@ -67,6 +80,7 @@ class Queen {
 
   /** @type {api.Queen["sendMany"]} */
   async sendMany(messages, options = {}) {
+    this.#checkSettings();
     return this.#producer.send(messages, options);
   }
 
@@ -149,7 +163,7 @@ class Queen {
   }
 
   isHealthy() {
-    return ![...this.#workers].some((worker) => worker.allHandlersHang);
+    return !this.#missingSetting && ![...this.#workers].some((worker) => worker.allHandlersHang);
   }
 
   /** @type {api.Queen["complete"]} */
@@ -185,7 +199,8 @@ class Queen {
   /** @type {api.Queen["request"]} */
   async request(method, path, body, options) {
     const idempotent = options?.idempotent || method.toUpperCase() === "GET";
-    return this.#transport.request(method, path, body, { idempotent, mayWait: true });
+    const mayWait = LONG_POLL_PATH.test(path);
+    return this.#transport.request(method, path, body, { idempotent, mayWait });
   }
 
   /**

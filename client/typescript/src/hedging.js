@@ -7,7 +7,7 @@ const PAUSE_MS = 1000;
  * Repeats an idempotent attempt after each silence, and keeps the earlier ones open. The first
  * outcome counts. A repeat's temporary error is no outcome: the original may still succeed.
  * @template T
- * @param {(isRepeat: boolean, signal: AbortSignal) => Promise<T>} attempt
+ * @param {(isRepeat: boolean, signal: AbortSignal, repeatAfter: (ms: number) => void) => Promise<T>} attempt
  * @param {() => number} silenceMs
  * @param {AbortSignal} [signal]
  * @returns {Promise<T>}
@@ -31,7 +31,7 @@ function hedged(attempt, silenceMs, signal) {
     /** @param {boolean} isRepeat */
     function start(isRepeat) {
       repeatAfter(silenceMs());
-      attempt(isRepeat, ended.signal).then(resolve, (error) => {
+      attempt(isRepeat, ended.signal, repeatAfter).then(resolve, (error) => {
         const mayPass = isRepeat && error instanceof QueenError && error.temporary;
         if (mayPass) repeatAfter(error.retryAfter * 1000 + PAUSE_MS);
         else reject(error);

@@ -4,13 +4,24 @@
 // would send each retry on the connection that has just failed.
 //
 // Requests use the global agents, which follow the process's settings for proxies and certificates.
+// An agent closes a connection after 5 idle seconds. Its settings are the application's, so the
+// library extends that time on its own sockets.
 /** @import { ClientRequest } from "node:http" */
+/** @import { Socket } from "node:net" */
 /** @import { HttpClient, Reply } from "./transport.js" */
 import http from "node:http";
 import https from "node:https";
 import { connectionError } from "./errors.js";
 
 const CONNECT_MS = 10_000;
+// Gateways and NATs drop idle connections without notice, so one that has been idle for longer is
+// *stale*.
+const FRESH_MS = 5000;
+// Common load balancers drop a connection after 60 s.
+const IDLE_MS_MAX = 50_000;
+
+/** @type {WeakMap<Socket, number>} */
+const idleSince = new WeakMap();
 
 /** @param {URL} url */
 const moduleFor = ({ protocol }) => (protocol === "https:" ? https : http);
@@ -35,11 +46,51 @@ function limitConnecting(request, url, abort) {
   });
 }
 
+/**
+ * The idle connections to a server, in the order in which the agent would use them.
+ * @param {URL} url
+ */
+function idleSockets(url) {
+  const { host, port } = addressOf(url);
+  const agent = moduleFor(url).globalAgent;
+  const sockets = Object.entries(agent.freeSockets ?? {})
+    .flatMap(([name, each]) => (name.startsWith(`${host}:${port}:`) && each) || [])
+    .filter((socket) => !socket.destroyed);
+  return Reflect.get(agent, "scheduling") === "fifo" ? sockets : sockets.reverse();
+}
+
+/**
+ * Closes the connections that the agent would offer, up to the first that suits the request.
+ * @param {URL} url
+ * @param {(() => void) | undefined} onStale
+ */
+function skipUnsuitable(url, onStale) {
+  const now = performance.now();
+  for (const socket of idleSockets(url)) {
+    const idleMs = now - (idleSince.get(socket) ?? now);
+    if (idleMs <= FRESH_MS) return;
+    if (onStale && idleMs < IDLE_MS_MAX) return onStale();
+    socket.destroy();
+  }
+}
+
+/**
+ * Another timeout than the agent's default is the wish of the server, or of the application.
+ * @param {Socket} socket
+ * @param {URL} url
+ */
+function keepIdle(socket, url) {
+  idleSince.set(socket, performance.now());
+  const isDefault = socket.timeout === FRESH_MS && idleSockets(url).includes(socket);
+  if (isDefault) socket.setTimeout(IDLE_MS_MAX);
+}
+
 /** @type {HttpClient} */
 const nodeClient = {
-  start(url, { method, headers, body, onResponse }) {
+  start(url, { method, headers, body, onResponse, onStale }) {
     /** @type {PromiseWithResolvers<Reply>} */
     const { promise: reply, resolve, reject } = Promise.withResolvers();
+    skipUnsuitable(url, onStale);
     const request = moduleFor(url).request({
       ...addressOf(url),
       path: url.pathname + url.search,
@@ -55,6 +106,8 @@ const nodeClient = {
     if (!request.reusedSocket) limitConnecting(request, url, abort);
     request.on("error", abort).on("response", (response) => {
       onResponse();
+      const { socket } = response;
+      socket.once("free", () => keepIdle(socket, url));
       /** @type {Buffer[]} */
       const chunks = [];
       response.on("error", abort).on("data", (chunk) => chunks.push(chunk));
@@ -73,10 +126,7 @@ const nodeClient = {
   },
 
   closeIdleConnections(url) {
-    const { host, port } = addressOf(url);
-    for (const [name, sockets] of Object.entries(moduleFor(url).globalAgent.freeSockets ?? {})) {
-      if (name.startsWith(`${host}:${port}:`)) sockets?.forEach((socket) => socket.destroy());
-    }
+    for (const socket of idleSockets(url)) socket.destroy();
   },
 };
 

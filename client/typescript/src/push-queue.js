@@ -1,6 +1,6 @@
 // Combines waiting sends into pushes that fit the plan.
 /** @import { Message, Receipt } from "./api.js" */
-/** @import { Transport } from "./transport.js" */
+/** @import { AttemptOptions, Transport } from "./transport.js" */
 import {
   PayloadTooLargeError,
   QueenError,
@@ -16,6 +16,9 @@ const BATCH_MESSAGES_MAX = 1000;
 // On a slow line, a push and the halves of a refused one must arrive well within a send's time limit.
 const BATCH_CHARS_MAX = 512 << 10;
 const SMALL_BATCH_MESSAGES = 10;
+// On a slow line, a larger push would still be uploading when it is repeated for the sake of a stale
+// connection.
+const STALE_CONNECTION_CHARS_MAX = 64_000;
 // New sends wait behind a pause, so it is short, unless `Retry-After` asks for more.
 const PAUSE_MS_MAX = 1000;
 const HOLD_CHECK_MS = 100;
@@ -298,10 +301,15 @@ class PushQueue {
     const sends = [...batch.keys()];
     const chars = [...batch.values()].flat().reduce((sum, entry) => sum + entry.json.length, 0);
     const { silenceMsMax } = this.#options;
+    const staleSilenceMs = Math.min(...sends.map((send) => send.backoff.staleSilenceMs()));
+    const acceptsStale = staleSilenceMs > 0 && chars <= STALE_CONNECTION_CHARS_MAX;
     for (const send of sends) send.inFlight = true;
     try {
       return await hedged(
-        (isRepeat, ended) => this.#attempt(batch, isRepeat, ended),
+        (isRepeat, ended, repeatAfter) => {
+          const onStale = acceptsStale ? () => repeatAfter(staleSilenceMs) : undefined;
+          return this.#attempt(batch, { isRepeat, signal: ended, onStale });
+        },
         () => Math.max(...sends.map((send) => send.backoff.silenceMs(chars, silenceMsMax))),
         signal,
       );
@@ -313,19 +321,15 @@ class PushQueue {
   /**
    * Pushes the sends that have not ended, and resolves to them and their results.
    * @param {Batch} batch
-   * @param {boolean} isRepeat
-   * @param {AbortSignal} signal
+   * @param {AttemptOptions} options
    */
-  async #attempt(batch, isRepeat, signal) {
+  async #attempt(batch, options) {
     const sent = [...batch].filter(([send]) => this.#sends.has(send));
     if (sent.length === 0) return { sent, results: [] };
     const entries = sent.flatMap(([, each]) => each);
-    for (const entry of entries) entry.inDoubt ||= isRepeat;
+    for (const entry of entries) entry.inDoubt ||= options.isRepeat;
     const body = new JsonText(`{"items":[${entries.map((entry) => entry.json).join(",")}]}`);
-    return {
-      sent,
-      results: await this.#transport.attempt("POST", "push", body, { signal, isRepeat }),
-    };
+    return { sent, results: await this.#transport.attempt("POST", "push", body, options) };
   }
 
   /**

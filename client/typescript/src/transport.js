@@ -10,6 +10,7 @@ const SLOW_UPLOAD_BYTES_PER_MS = 64;
 const ATTEMPT_MS_MIN = 2000;
 // A busy cell may hold a response back for 28 s.
 const SILENCE_MS_MAX = 30_000;
+const STALE_SILENCE_MS_MAX = 1000;
 // Pushes, pops and `complete` slow down when less than this part of the burst of requests is left.
 const RESERVE_OF_BURST = 0.4;
 const RATE_LIMIT_WARNING =
@@ -107,6 +108,11 @@ class Backoff {
     return Math.min(Math.max(half, ATTEMPT_MS_MIN), msMax) + bodyChars / SLOW_UPLOAD_BYTES_PER_MS;
   }
 
+  /** The same on a stale connection. If it is not positive, no repeat could make up for a dead one. */
+  staleSilenceMs() {
+    return Math.min((this.#deadline - performance.now()) / 2, STALE_SILENCE_MS_MAX);
+  }
+
   /** @param {QueenError} error */
   allowsRetry(error) {
     return error.temporary && performance.now() + error.retryAfter * 1000 < this.#deadline;
@@ -143,13 +149,15 @@ class Backoff {
  * @property {Record<string, string>} headers
  * @property {string | null} body
  * @property {() => void} onResponse called before the response's body is read
+ * @property {() => void} [onStale] lets the request use a connection that has been idle for so long
+ *   that a gateway may have dropped it, and is called if it does
  */
 /**
  * @typedef {object} HttpClient
  * @property {(url: URL, request: HttpRequest) => { reply: Promise<Reply>, abort(reason: Error): void }} start
  * @property {(url: URL) => void} [closeIdleConnections]
  */
-/** @typedef {{ timeoutMs?: number, signal?: AbortSignal, isRepeat?: boolean }} AttemptOptions */
+/** @typedef {{ timeoutMs?: number, signal?: AbortSignal, isRepeat?: boolean, onStale?: () => void }} AttemptOptions */
 
 class Transport {
   static client = fetchClient;
@@ -244,7 +252,7 @@ class Transport {
    * @param {AttemptOptions} options
    * @returns {Promise<{ result: any, chars: number }>}
    */
-  async exchange(method, path, body, { timeoutMs = RESPONSE_MS, signal, isRepeat }) {
+  async exchange(method, path, body, { timeoutMs = RESPONSE_MS, signal, isRepeat, onStale }) {
     const { client } = Transport;
     const url = new URL(this.#url + (path.startsWith("/") ? path : `/api/v1/${path}`));
     const json = body == null ? null : JsonText.of(body);
@@ -258,6 +266,7 @@ class Transport {
       headers: this.#headers,
       body: json,
       onResponse: ignoreSignal,
+      onStale,
     });
     const timer = setTimeout(abort, timeoutMs + (json?.length ?? 0) / SLOW_UPLOAD_BYTES_PER_MS);
     signal?.addEventListener("abort", abort);

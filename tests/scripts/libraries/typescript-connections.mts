@@ -3,11 +3,12 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, globalAgent } from "node:http";
 import { createSecureServer } from "node:http2";
 import { type AddressInfo, type Server, type Socket, connect } from "node:net";
 import { dirname } from "node:path";
 import { type TestContext, test } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Queen } from "queencell";
 
@@ -100,4 +101,77 @@ test("a raw call may have any text in its path and body, but no malformed method
   await queen.request("post", "configure", { queue: "a ü", options: {} });
   assert.equal((await queen.request("GET", "resources/queues/a ü")).name, "a ü");
   await assert.rejects(queen.request("G T", "resources/queues"), TypeError);
+});
+
+/** A client with two idle connections to a server that answers like a cell, unless it `forget`s them. */
+async function connected(t: TestContext, retrySeconds = 60) {
+  const sockets: Socket[] = [];
+  const requests: string[] = [];
+  let forgotten = 0;
+  const server = createServer({ keepAliveTimeout: 0 }, async ({ socket, url }, response) => {
+    const number = sockets.indexOf(socket);
+    requests.push(`${url!.slice("/api/v1/".length)} on ${number < 2 ? "old" : "new"}`);
+    if (url!.endsWith("?wait=true")) await setTimeout(2500);
+    if (number >= forgotten) response.end('[{"status":"queued"}]');
+  }).on("connection", (socket) => sockets.push(socket));
+  const queen = new Queen({ url: `http://${await listening(t, server)}`, retrySeconds, logger });
+  await Promise.all([queen.request("POST", "a"), queen.request("POST", "b")]);
+  requests.length = 0;
+  return { queen, sockets, requests, forget: () => (forgotten = sockets.length) };
+}
+
+test("only a send that can be repeated uses a stale connection", async (t) => {
+  const [healthy, dropped, hurried, once, other] = await Promise.all(
+    Array.from({ length: 5 }, () => connected(t)),
+  );
+  await setTimeout(5100);
+  for (const each of [dropped, hurried, once, other]) each.forget();
+  await Promise.all([
+    healthy.queen.send("jobs", 1),
+    dropped.queen.send("jobs", 1),
+    // A busy machine may need longer for the response.
+    hurried.queen.send("jobs", 1, { timeoutSeconds: 2 }).catch(() => {}),
+    once.queen.send("jobs", 1, { timeoutSeconds: 0 }),
+    other.queen.request("POST", "ack"),
+  ]);
+  assert.equal(healthy.requests[0], "push on old");
+  assert.deepEqual(dropped.requests, ["push on old", "push on new"]);
+  assert.equal(hurried.sockets.length, 3);
+  assert.deepEqual([once.requests, other.requests], [["push on new"], ["ack on new"]]);
+  while (!dropped.sockets.slice(0, 2).every((socket) => socket.destroyed)) await setTimeout(20);
+  assert.equal(Reflect.get(globalAgent, "options").timeout, 5000);
+});
+
+test("an idle connection does not keep the process alive", async () => {
+  const report = `data:text/javascript,process.on("beforeExit", () => console.log(
+    Object.keys(process.getBuiltinModule("https").globalAgent.freeSockets).length))`;
+  assert.equal(await sendWith({}, "--import", report), "queued 0\n1");
+});
+
+test("an idempotent raw call is hedged, unless it is a long poll", async (t) => {
+  const [poll, read] = await Promise.all([connected(t, 1), connected(t, 8)]);
+  read.forget();
+  await Promise.all([
+    poll.queen.request("GET", "/api/v1/pop?wait=true"),
+    read.queen.request("POST", "kv", [], { idempotent: true }),
+  ]);
+  assert.deepEqual(poll.requests, ["pop?wait=true on old"]);
+  assert.deepEqual(read.requests, ["kv on old", "kv on new"]);
+});
+
+test("a missing setting fails each call and the health check, and a malformed one the constructor", async (t) => {
+  for (const name of ["QUEEN_URL", "QUEEN_KEY"]) {
+    const { mock } = t.mock.property(process, "env", { ...process.env, [name]: undefined });
+    const queen = new Queen();
+    mock.restore();
+    const missing = { name: "TypeError", message: new RegExp(`set ${name}`) };
+    await assert.rejects(queen.send("jobs", 1), missing);
+    await assert.rejects(queen.getJob("jobs", "id"), missing);
+    await assert.rejects(
+      queen.work("jobs", () => {}),
+      missing,
+    );
+    assert.equal(queen.isHealthy(), false);
+  }
+  assert.throws(() => new Queen({ url: "cell.test" }), /beginning with https/);
 });
