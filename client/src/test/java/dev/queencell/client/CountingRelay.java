@@ -9,6 +9,8 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import org.apache.hc.core5.io.Closer;
@@ -19,6 +21,7 @@ import org.apache.hc.core5.io.Closer;
 final class CountingRelay implements AutoCloseable {
   private final ServerSocket listener;
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+  private final Set<Socket> forgotten = ConcurrentHashMap.newKeySet();
   private final ByteArrayOutputStream sent = new ByteArrayOutputStream();
 
   CountingRelay(URI server) {
@@ -44,13 +47,15 @@ final class CountingRelay implements AutoCloseable {
     }
   }
 
-  private static void pass(Socket from, Socket to, ByteArrayOutputStream copy) {
+  private void pass(Socket from, Socket to, ByteArrayOutputStream copy) {
     var piece = new byte[8192];
     try {
       var in = from.getInputStream();
       for (int length = in.read(piece); length >= 0; length = in.read(piece)) {
         copy.write(piece, 0, length);
-        to.getOutputStream().write(piece, 0, length);
+        if (!forgotten.contains(from)) {
+          to.getOutputStream().write(piece, 0, length);
+        }
       }
       to.shutdownOutput();
     } catch (IOException e) {
@@ -60,6 +65,15 @@ final class CountingRelay implements AutoCloseable {
 
   URI url() {
     return URI.create("http://127.0.0.1:" + listener.getLocalPort());
+  }
+
+  int connections() {
+    return sockets.size() / 2;
+  }
+
+  /** Silences the connections so far, as a gateway does that has dropped them. */
+  void forget() {
+    forgotten.addAll(sockets);
   }
 
   /** How often the clients have sent this text. */

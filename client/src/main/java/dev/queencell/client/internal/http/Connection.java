@@ -37,6 +37,9 @@ final class Connection {
   /** A connection that is this close to its end is not used again. */
   private static final long IDLE_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /** See {@link Reuse}. */
+  private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
+
   /** How long to wait for a response after a half-close, which the server may ignore. */
   private static final long HALF_CLOSED_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -241,6 +244,10 @@ final class Connection {
     } catch (IOException e) {
       return false;
     }
+  }
+
+  boolean isStale() {
+    return System.nanoTime() - lastActiveNanos > FRESH_NANOS;
   }
 
   /** Without a channel, the shortest read waits for a millisecond. */

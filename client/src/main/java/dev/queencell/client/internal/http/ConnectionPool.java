@@ -77,14 +77,14 @@ final class ConnectionPool {
   }
 
   /** A connection for one request, after which the caller calls {@link #release}. */
-  Connection lease(long timeoutMs) throws IOException {
+  Connection lease(long timeoutMs, Reuse reuse) throws IOException {
     if (timeoutMs < owner.timeoutMinMs) {
       owner.watchMoreOften(timeoutMs);
     }
     awaitSlot(timeoutMs);
     try {
       for (var kept = takeIdle(); kept != null; kept = takeIdle()) {
-        if (kept.alive()) {
+        if (kept.alive() && reuse.takes(kept.isStale())) {
           return kept;
         }
         discard(kept);
@@ -107,7 +107,7 @@ final class ConnectionPool {
   }
 
   /** A gateway that has dropped one connection has most likely dropped the older ones too. */
-  void discardIdle() {
+  private void discardIdle() {
     for (var kept = takeIdle(); kept != null; kept = takeIdle()) {
       discard(kept);
     }

@@ -100,6 +100,7 @@ public final class HttpTransport implements AutoCloseable {
       JsonBytes headers,
       JsonBytes body,
       long timeoutMs,
+      Reuse reuse,
       Hangup hangup,
       Runnable whenSent) {
     int bodyLength = body == null ? 0 : body.length();
@@ -117,7 +118,7 @@ public final class HttpTransport implements AutoCloseable {
     Response response;
     Connection connection = null;
     try {
-      connection = pool.lease(timeoutMs);
+      connection = pool.lease(timeoutMs, reuse);
       try {
         var sent = hangup == null ? whenSent : attach(hangup, connection, whenSent);
         response = connection.exchange(request, body, bodyLength - joined, timeoutMs, sent);
@@ -137,10 +138,6 @@ public final class HttpTransport implements AutoCloseable {
       warnings.fields(method, path, response.ignored());
     }
     return response;
-  }
-
-  public void discardIdleConnections() {
-    pool.discardIdle();
   }
 
   /** Gives a hangup its request's connection; returns what to run once the request is written. */

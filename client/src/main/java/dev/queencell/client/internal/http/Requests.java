@@ -21,7 +21,8 @@ import tools.jackson.databind.JsonNode;
  * @param headers the caller's header lines, encoded once for all its requests
  * @param attemptsMax how often a request is sent while it gets a 429
  */
-public record Requests(HttpTransport http, JsonBytes headers, int attemptsMax, RatePace pace) {
+public record Requests(
+    HttpTransport http, JsonBytes headers, int attemptsMax, RatePace pace, Reuse reuse) {
   /** A long poll's HTTP timeout is its wait plus this margin. */
   private static final long WAIT_MARGIN_MS = 5_000;
 
@@ -34,12 +35,17 @@ public record Requests(HttpTransport http, JsonBytes headers, int attemptsMax, R
     addHeader(
         headers, "Authorization", caller.apiKey().isEmpty() ? "" : "Bearer " + caller.apiKey());
     addHeader(headers, "x-queen-tenant", caller.tenant());
-    this(http, headers, 1, new RatePace(http.warnings));
+    this(http, headers, 1, new RatePace(http.warnings), Reuse.ANY);
   }
 
   /** The same caller for another client, which paces itself by its own responses. */
   public Requests copy(int attempts) {
-    return new Requests(http, headers, attempts, new RatePace(http.warnings));
+    return new Requests(http, headers, attempts, new RatePace(http.warnings), reuse);
+  }
+
+  /** The same client, with another choice among the idle connections. */
+  public Requests reusing(Reuse choice) {
+    return new Requests(http, headers, attemptsMax, pace, choice);
   }
 
   /** The same caller, whose pushed messages get this trace context from the request's headers. */
@@ -50,7 +56,7 @@ public record Requests(HttpTransport http, JsonBytes headers, int attemptsMax, R
     var traced = new JsonBytes(0).raw(headers);
     addHeader(traced, TraceContext.PARENT, trace.get(TraceContext.PARENT));
     addHeader(traced, TraceContext.STATE, trace.getOrDefault(TraceContext.STATE, ""));
-    return new Requests(http, traced, attemptsMax, pace);
+    return new Requests(http, traced, attemptsMax, pace, reuse);
   }
 
   private static void addHeader(JsonBytes lines, String name, String value) {
@@ -105,7 +111,7 @@ public record Requests(HttpTransport http, JsonBytes headers, int attemptsMax, R
     long timeoutMs = Math.max(http.responseTimeoutMs(), waitMs == 0 ? 0 : waitMs + WAIT_MARGIN_MS);
     for (int attempt = 1; ; attempt++) {
       try {
-        var response = http.send(method, path, headers, body, timeoutMs, hangup, () -> {});
+        var response = http.send(method, path, headers, body, timeoutMs, reuse, hangup, () -> {});
         return parse(method, path, response, parser);
       } catch (QueenStatusException e) {
         if (e.status() != 429 || attempt >= attemptsMax) {
@@ -124,7 +130,7 @@ public record Requests(HttpTransport http, JsonBytes headers, int attemptsMax, R
       Runnable whenSent,
       Function<byte[], T> parser) {
     long timeoutMs = Math.min(http.responseTimeoutMs(), timeoutMsMax);
-    var response = http.send("POST", path, headers, body, timeoutMs, null, whenSent);
+    var response = http.send("POST", path, headers, body, timeoutMs, reuse, null, whenSent);
     return parse("POST", path, response, parser);
   }
 

@@ -7,6 +7,7 @@ import dev.queencell.client.SendException.Reason;
 import dev.queencell.client.internal.http.Backoff;
 import dev.queencell.client.internal.http.Refusals;
 import dev.queencell.client.internal.http.Requests;
+import dev.queencell.client.internal.http.Reuse;
 import dev.queencell.client.internal.http.TransportClosedException;
 import dev.queencell.client.internal.json.Codes;
 import dev.queencell.client.internal.json.JsonBytes;
@@ -39,6 +40,8 @@ final class BatchSender {
   /** A request for which callers wait is hedged after half of their time, or after this long. */
   private static final long SILENCE_MS_MAX = 10_000;
 
+  private static final long STALE_SILENCE_MS_MAX = 1_000;
+
   /**
    * The speed at which an upload is expected, before its response is overdue. The client can't see
    * the progress of what it has handed to its kernel. This is half of what the proxy demands.
@@ -52,6 +55,9 @@ final class BatchSender {
   }
 
   private final Requests requests;
+
+  /** Of the messages for which callers wait, one push is in flight at a time. */
+  private final Alarm alarm = new Alarm();
 
   private final AtomicLong pushes = new AtomicLong();
 
@@ -123,7 +129,11 @@ final class BatchSender {
   /** The longest remaining timeout of any message. */
   private static long leftMs(List<PendingMessage> batch) {
     long now = System.nanoTime();
-    return batch.stream().mapToLong(message -> message.leftMs(now)).max().orElseThrow();
+    long mostMs = Long.MIN_VALUE;
+    for (var message : batch) {
+      mostMs = Math.max(mostMs, message.leftMs(now));
+    }
+    return mostMs;
   }
 
   /** Sends one request, and waits as its response demands; false when the batch must be halved. */
@@ -141,7 +151,7 @@ final class BatchSender {
       return true;
     }
     try {
-      var pushed = batch.getFirst().isAwaited ? hedged(batch) : request(batch, false);
+      var pushed = batch.getFirst().isAwaited ? hedged(batch) : request(batch, Reuse.ANY);
       boolean isWhole = settle(pushed.messages, pushed.response, backingOff);
       batch.forEach(PendingMessage::leaveRequest);
       return isWhole;
@@ -159,16 +169,15 @@ final class BatchSender {
     }
   }
 
-  private Pushed request(List<PendingMessage> batch, boolean isRepeat) {
+  private Pushed request(List<PendingMessage> batch, Reuse reuse) {
     pushes.incrementAndGet();
     long timeoutMs = Math.max(leftMs(batch), REQUEST_MS_MIN);
-    if (isRepeat) {
-      requests.http().discardIdleConnections();
-    }
     Function<byte[], Pushed> parser =
         json -> new Pushed(batch, PushResponse.parse(json, batch.size()));
     try {
-      return requests.postOnce(PushBody.PATH, body(batch).closed(), timeoutMs, () -> {}, parser);
+      return requests
+          .reusing(reuse)
+          .postOnce(PushBody.PATH, body(batch).closed(), timeoutMs, () -> {}, parser);
     } catch (QueenException e) {
       if (Refusals.isRateLimit(e)) {
         requests.warnings().rateLimited();
@@ -177,16 +186,25 @@ final class BatchSender {
     }
   }
 
-  private Pushed hedged(List<PendingMessage> batch) throws InterruptedException {
+  private Pushed hedged(List<PendingMessage> batch) {
     long uploadMs = PendingMessage.sizeBytes(batch) * 1000 / UPLOAD_BYTES_PER_SECOND_MIN;
-    return Hedging.firstOutcome(
-        () -> request(batch, false),
-        () -> {
-          var wanted = batch.stream().filter(PendingMessage::enterRequest).toList();
-          wanted.forEach(message -> message.outcomeUnknown = true);
-          return () -> wanted.isEmpty() ? Pushed.NOTHING : request(wanted, true);
-        },
-        () -> Math.clamp(leftMs(batch) / 2, REQUEST_MS_MIN, SILENCE_MS_MAX) + uploadMs);
+    var hedging =
+        new Hedging<Pushed>(
+            alarm,
+            () -> {
+              var wanted = batch.stream().filter(PendingMessage::enterRequest).toList();
+              wanted.forEach(message -> message.outcomeUnknown = true);
+              return () -> wanted.isEmpty() ? Pushed.NOTHING : request(wanted, Reuse.NONE);
+            },
+            () -> Math.clamp(leftMs(batch) / 2, REQUEST_MS_MIN, SILENCE_MS_MAX) + uploadMs);
+    Reuse withEarlyRepeatIfStale =
+        isStale -> {
+          if (isStale) {
+            hedging.repeatAfter(Math.min(leftMs(batch) / 2, STALE_SILENCE_MS_MAX) + uploadMs);
+          }
+          return true;
+        };
+    return hedging.firstOutcome(() -> request(batch, withEarlyRepeatIfStale));
   }
 
   private boolean refused(

@@ -17,7 +17,8 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Gathers single messages into pushes: they wait in an {@link Outbox}, from which a {@link
- * BatchSender} takes them. Has a thread only while it has messages. Thread-safe.
+ * BatchSender} takes them. Each push has one thread, which waits for its batch and sends it.
+ * Thread-safe.
  */
 public final class Dispatcher {
   private static final long BACKOFF_NANOS = 500_000_000;
@@ -34,12 +35,13 @@ public final class Dispatcher {
   /** Whether it serves a client's blocking sends, which slow down near the rate limit. */
   private final boolean isShared;
 
+  private volatile long pacedUntilNanos = System.nanoTime();
+
   public Dispatcher(Requests requests, ProducerOptions options, boolean isShared) {
     this.isShared = isShared;
     pace = requests.pace();
     sender = new BatchSender(requests);
-    outbox =
-        new Outbox(options, () -> Thread.ofVirtual().name("queen-producer").start(this::dispatch));
+    outbox = new Outbox(options, () -> Thread.ofVirtual().name("queen-push").start(this::dispatch));
   }
 
   /** Pushes a batch on the caller's thread, and waits for no queue; see {@code Sender.offer}. */
@@ -114,19 +116,21 @@ public final class Dispatcher {
   }
 
   private void dispatch() {
+    List<PendingMessage> batch;
     try {
-      for (var next = outbox.take(); !next.isEmpty(); next = outbox.take()) {
-        var batch = next;
-        Thread.ofVirtual().name("queen-push").start(() -> push(batch));
-        long paceMs = isShared && batch.size() <= PACED_MESSAGES_MAX ? pace.shortfallMs() : 0;
-        if (paceMs > 0) {
-          // A lone sender gains no larger batch by waiting.
-          Thread.sleep(Math.min(PACE_MS_MAX, batch.size() == 1 ? paceMs / 2 : paceMs));
-        }
-      }
+      TimeUnit.NANOSECONDS.sleep(pacedUntilNanos - System.nanoTime());
+      batch = outbox.take();
     } catch (InterruptedException e) {
       throw new IllegalStateException("the producer's own thread was interrupted", e);
     }
+    if (batch.isEmpty()) {
+      return;
+    }
+    long paceMs = isShared && batch.size() <= PACED_MESSAGES_MAX ? pace.shortfallMs() : 0;
+    // A lone sender gains no larger batch by waiting.
+    long pauseMs = Math.min(PACE_MS_MAX, batch.size() == 1 ? paceMs / 2 : paceMs);
+    pacedUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMs);
+    push(batch);
   }
 
   private void push(List<PendingMessage> batch) {

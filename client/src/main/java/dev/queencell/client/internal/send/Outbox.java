@@ -47,9 +47,10 @@ final class Outbox {
 
   private boolean closed;
 
-  /** Starts a thread that calls {@link #take} until that returns nothing. */
+  /** Starts a thread that calls {@link #take} once. */
   private final Runnable startDispatch;
 
+  /** Whether such a thread has yet to take its messages. */
   private boolean dispatching;
 
   Outbox(ProducerOptions options, Runnable startDispatch) {
@@ -75,22 +76,30 @@ final class Outbox {
         message.completeFuture();
         return;
       }
-      if (!dispatching) {
-        startDispatch.run();
-        dispatching = true;
-      }
       usedBytes += message.sizeBytes;
       lane.waiting.add(message);
       if (lane.sent++ == 0) {
         pending.add(lane);
         ready.add(lane);
       }
-      if (!lane.taken && (++readyMessages == 1 || readyMessages == options.batchMessages())) {
+      if (!lane.taken && ++readyMessages == options.batchMessages()) {
         work.signal();
       }
       if (returning.arrived()) {
         work.signal();
       }
+      dispatchIfPossible();
+    }
+  }
+
+  private boolean canPush() {
+    return !ready.isEmpty() && pushes < options.pushesMax() && !window.isFull();
+  }
+
+  private void dispatchIfPossible() {
+    if (!dispatching && canPush()) {
+      startDispatch.run();
+      dispatching = true;
     }
   }
 
@@ -127,28 +136,25 @@ final class Outbox {
     }
   }
 
-  /**
-   * Waits until a push is due and returns its messages, lane by lane; empty once all are completed.
-   */
+  /** Waits until a push is due and returns its messages, lane by lane; empty if none can start. */
   List<PendingMessage> take() throws InterruptedException {
     try (var _ = lock.acquire()) {
-      while (!pending.isEmpty()) {
-        if (ready.isEmpty() || pushes == options.pushesMax() || window.isFull()) {
-          work.await();
-          continue;
-        }
+      List<PendingMessage> batch = List.of();
+      while (batch.isEmpty() && canPush()) {
         long now = System.nanoTime();
         long age = now - ready.getFirst().waiting.getFirst().sentNanos;
         long linger =
             Math.max(MILLISECONDS.toNanos(options.lingerMs()) - age, returning.waitNanos(now));
         if (linger <= 0 || closed || hurrying > 0 || readyMessages >= options.batchMessages()) {
           pushes++;
-          return gather();
+          batch = gather();
+        } else {
+          work.awaitNanos(linger);
         }
-        work.awaitNanos(linger);
       }
       dispatching = false;
-      return List.of();
+      dispatchIfPossible();
+      return batch;
     }
   }
 
@@ -189,7 +195,7 @@ final class Outbox {
       for (var message : batch) {
         usedBytes -= message.settled() ? message.sizeBytes : 0;
       }
-      work.signal();
+      dispatchIfPossible();
       progress.signalAll();
     }
   }
@@ -211,6 +217,7 @@ final class Outbox {
         }
       }
       work.signal();
+      dispatchIfPossible();
       progress.signalAll();
     }
   }

@@ -4,6 +4,7 @@ import dev.queencell.client.AckResult;
 import dev.queencell.client.AckStatus;
 import dev.queencell.client.internal.http.Hangup;
 import dev.queencell.client.internal.http.Requests;
+import dev.queencell.client.internal.http.Reuse;
 import dev.queencell.client.internal.json.AckBody;
 import dev.queencell.client.internal.json.AckResponse;
 import dev.queencell.client.internal.json.Json;
@@ -15,6 +16,10 @@ import java.util.function.Function;
 
 /** The requests that pop, ack and renew leases, as documented in {@code QueenClient}. */
 public record ConsumerRequests(Requests requests) {
+  public ConsumerRequests {
+    requests = requests.reusing(Reuse.FRESH);
+  }
+
   /** The outcome of a pop that has carried acks; see {@code AckAndPopResult}. */
   public record AckedPop(AckResult acked, boolean repeated, PopResponse popped, String popRefused) {
     public static final String NOT_SENT = "not_sent";
