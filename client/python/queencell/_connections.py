@@ -65,7 +65,7 @@ class Connections:
     ) -> Response:
         """Makes one attempt, in which the cell may be silent for `seconds`. Raises `Unavailable` without a response."""
         connect_seconds = min(seconds, CONNECT_SECONDS)
-        on_stale_connection.set(on_stale)
+        token = on_stale_connection.set(on_stale)
         try:
             async with asyncio.timeout(connect_seconds + seconds):  # aiohttp has no limit for a stalled upload.
                 response = await self._open().request(
@@ -88,6 +88,8 @@ class Connections:
             error = error_of(0, {"code": "connection_failed", "error": text})
             error.in_doubt = not isinstance(cause, NOT_SENT)
             error.temporary = "CERTIFICATE_VERIFY_FAILED" not in text
+        finally:
+            on_stale_connection.reset(token)  # It refers to this task, and a cycle would wait for the collector.
         # Error trackers upload the variables of a cause's frames, and those of aiohttp hold the API key.
         raise error
 

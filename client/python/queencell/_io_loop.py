@@ -110,7 +110,7 @@ def submit[T](call: Coroutine[Any, Any, T]) -> Future[T]:
 def _start[T](io_loop: asyncio.AbstractEventLoop, call: Coroutine[Any, Any, T], future: Future[T]) -> None:
     """`run_coroutine_threadsafe` would take two more turns of the loop: one before the call, and one after it."""
     task = io_loop.create_task(_resolve(future, call), eager_start=True)
-    future.add_done_callback(lambda _: future.cancelled() and io_loop.call_soon_threadsafe(task.cancel))
+    future.add_done_callback(lambda done: done.cancelled() and io_loop.call_soon_threadsafe(task.cancel))
 
 
 async def _resolve[T](future: Future[T], call: Coroutine[Any, Any, T]) -> None:
