@@ -1,31 +1,46 @@
 import os
 import unittest
+from contextlib import chdir
+from tempfile import TemporaryDirectory
 
 from counter import count, work
 from fastapi.testclient import TestClient
 from queencell import AsyncQueen, Job
-from queencell.testing import AsyncRecordingQueen, RecordingQueen
+from queencell.testing import AsyncRecordingQueen
 from web import app
 
 
 class CountsTest(unittest.TestCase):
-    def test_a_text_becomes_a_job(self) -> None:
-        app.state.queen = queen = AsyncRecordingQueen()
-        response = TestClient(app).post("/counts", json={"text": "to be"})
-        [sent] = queen.sent
-        self.assertEqual(sent.data, {"id": response.json()["id"], "text": "to be"})
+    def setUp(self) -> None:
+        self.enterContext(chdir(self.enterContext(TemporaryDirectory())))  # for an empty database
+        app.state.queen = self.queen = AsyncRecordingQueen()
+        self.client = TestClient(app)
 
-    def test_the_handler_completes_its_job_with_the_result(self) -> None:
-        queen, job = RecordingQueen(), Job({"id": "42", "text": "to be"})
-        count(queen, job)
-        [result] = queen.kv
-        self.assertEqual((queen.completed, result["key"], result["value"]), ([job], "42", 2))
+    def submit(self, text: str) -> str:
+        return f"/counts/{self.client.post('/counts', json={'text': text}).json()['id']}"
+
+    def outcome(self, path: str) -> tuple[str, object]:
+        task = self.client.get(path).json()
+        return task["status"], task["result"]
+
+    def test_the_handler_stores_its_result(self) -> None:
+        path = self.submit("to be\n\nor not")
+        self.assertEqual(self.outcome(path), ("queued", None))
+        count(Job(self.queen.sent[0].data))
+        self.assertEqual(self.outcome(path), ("done", {"words": 4}))
+
+    def test_a_cancelled_job_counts_nothing(self) -> None:
+        path = self.submit("to be")
+        self.assertTrue(self.client.delete(path).json()["cancelled"])
+        count(Job(self.queen.sent[0].data))
+        self.assertEqual(self.outcome(path), ("cancelled", None))
+
+    def test_an_unknown_id_is_not_found(self) -> None:
+        self.assertEqual(self.client.get("/counts/42").status_code, 404)
 
     @unittest.skipUnless("QUEEN_URL" in os.environ, "needs a cell")
     def test_the_result_appears_once_the_worker_has_run(self) -> None:
         app.state.queen = AsyncQueen()
-        client = TestClient(app)
-        path = "/counts/" + client.post("/counts", json={"text": "to be or not"}).json()["id"]
-        self.assertEqual(client.get(path).status_code, 404)
+        path = self.submit("to be or not")
         work(until_empty=True)
-        self.assertEqual(client.get(path).json(), {"words": 4})
+        self.assertEqual(self.outcome(path), ("done", {"words": 4}))

@@ -1,11 +1,12 @@
 # mypy: allow-untyped-decorators
-"""The web server: takes texts, and serves the results of their jobs."""
+"""The web server: takes texts, and serves the status of their jobs."""
 
+import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
-from typing import Annotated
-from uuid import UUID, uuid4
+from typing import Annotated, Any
 
+import tasks
 from fastapi import Body, FastAPI, HTTPException, Request
 from fastapi.responses import JSONResponse
 from queencell import AsyncQueen, QueenError
@@ -23,21 +24,30 @@ app = FastAPI(lifespan=connected)
 
 @app.exception_handler(QueenError)
 async def unavailable(_request: Request, error: QueenError) -> JSONResponse:
-    return JSONResponse({"error": error.code, "mayBeQueued": error.in_doubt}, 503)
+    return JSONResponse({"error": error.code}, 503)
 
 
 @app.post("/counts", status_code=202)
 async def submit(text: Annotated[str, Body(embed=True, max_length=10_000)]) -> dict[str, str]:
-    # The id is part of the data, because a replayed dead letter has another transaction id.
-    job_id = str(uuid4())
-    await app.state.queen.send("counts", {"id": job_id, "text": text})
-    return {"id": job_id}
+    task_id = await asyncio.to_thread(tasks.create)
+    try:
+        # The id is part of the data, because a replayed dead letter has another transaction id.
+        await app.state.queen.send("counts", {"id": task_id, "text": text})
+    except QueenError:
+        # The cell may have stored the job despite the error.
+        await asyncio.to_thread(tasks.cancel, task_id)
+        raise
+    return {"id": task_id}
 
 
-@app.get("/counts/{job_id}")
-async def result(job_id: UUID) -> dict[str, int]:
-    read = {"op": "get", "ns": "counts", "key": str(job_id)}
-    [stored] = (await app.state.queen.request("POST", "kv", [read], idempotent=True))["results"]
-    if not stored["found"]:
-        raise HTTPException(404, "the job is unfinished, or its result has expired")
-    return {"words": stored["value"]}
+@app.get("/counts/{task_id}")
+def status(task_id: str) -> dict[str, Any]:
+    if (task := tasks.read(task_id)) is None:
+        raise HTTPException(404, "there is no such count")
+    return task
+
+
+@app.delete("/counts/{task_id}", status_code=202)
+def cancel(task_id: str) -> dict[str, Any]:
+    tasks.cancel(task_id)
+    return status(task_id)

@@ -64,18 +64,19 @@ drop_sessions() {
 fastapi_example() {
   local python=$EXAMPLE_PYTHON id
   enter_example fastapi
+  shows 'The table of tasks' tasks.py
   timeout 600 "$python" -m unittest
   in_background "$python" -m uvicorn web:app --port "$PORT"
   in_background "$python" counter.py
   id=$(submit counts --json '{"text":"to be"}')
-  eventually 60 serves "counts/$id" '.words == 2'
+  eventually 60 serves "counts/$id" '.result.words == 2'
   stop_worker
 }
 
 # shows HEADING FILE: the code of that pattern is an excerpt of the file.
 shows() {
   local shown
-  shown=$(sed -n "/^## $1\$/,/^## /p" "$ROOT/docs/developers/patterns.md" | blocks py | grep .)
+  shown=$(sed -En "/^###? $1\$/,/^## /p" "$ROOT/docs/developers/patterns.md" | blocks py | grep -vxF -e '' -e "# $2")
   [[ $(grep . "$2") == *"$shown"* ]]
 }
 

@@ -175,6 +175,7 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
   use_new_database plain_workers
   recipes test_worker_process -k Plain
 }
+@test "the patterns track a job in a row, and wait for a rate-limited API" { TSC=$NODE_TOOLS/.bin/tsc recipes test_api_jobs; }
 @test "the Express example passes its tests and a type check, and writes a mail" { express_example; }
 # bats test_tags=breadth
 @test "the Spring Boot example is built from the cell's URL, passes its test, and sends each order once through a kill" { spring_boot_example; }

@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 from unittest.mock import patch
 
-from queencell import AsyncQueen, JobState, Message, PermanentFailure, QueenError, RetryLater
+from queencell import AsyncQueen, Message, PermanentFailure, QueenError, RetryLater
 
 from cell import Tenant, control_plane
 
@@ -46,41 +46,6 @@ class Patterns(unittest.IsolatedAsyncioTestCase):
         for queue in QUEUES:
             for letter in (await self.queen.request("GET", f"dlq?queue={queue}"))["messages"]:
                 await self.queen.request("POST", f"dlq/{letter['id']}/replay")
-
-    async def test_each_step_runs_once(self):
-        async def check_out(job):
-            order = [job.queue, job.data["order"]]
-            payments.append(tuple(await self.page["step"](job, "charge", lambda: charges.append(order) or order)))
-
-        charges, payments = [], []
-        await self.send(lambda _, each: {"order": each})
-        await self.fail_and_replay(check_out)
-        await self.work(check_out)
-        self.assertCountEqual(map(tuple, charges), JOBS)
-        self.assertCountEqual(payments, JOBS * 2)
-
-    async def test_a_sender_waits_for_the_result_of_a_replay(self):
-        receipts = await self.send(lambda queue, each: {"id": each, "text": queue + each})
-        await self.fail_and_replay(lambda _: asyncio.sleep(0))
-        waits = asyncio.gather(*(self.page["outcome"](*job, each) for job, each in zip(JOBS, receipts, strict=True)))
-        await self.work(self.page["measure"])
-        self.assertEqual(await waits, [len(queue + each) for queue, each in JOBS])
-
-    async def test_a_sender_gives_up_on_an_unknown_job_only_after_a_complete_search(self):
-        receipt = await self.queen.send("first", {"id": "1"})
-        # A search stops early only behind thousands of commits.
-        states = [JobState("unknown", complete=False), JobState("unknown")]
-        with patch.object(self.queen, "get_job", side_effect=states) as get_job:
-            self.assertEqual(await self.page["outcome"]("first", "1", receipt), "no result, the job is unknown")
-        self.assertEqual(get_job.call_count, 2)
-
-    async def test_a_cancellation_stops_only_its_own_job_and_the_replay(self):
-        await self.send(lambda _, each: {"id": each})
-        for each in IDS[1:]:
-            self.assertTrue(await self.page["wins"]("first", each, "cancel"))
-        await self.fail_and_replay(self.page["print_unless_cancelled"])
-        await self.work(self.page["print_unless_cancelled"])
-        self.assertCountEqual(self.printed, [f"printing {each}" for each in [IDS[0], *IDS] * 2])
 
     async def test_a_fan_out_beyond_the_burst_ends_with_one_final_step(self):
         async def run_step(job):

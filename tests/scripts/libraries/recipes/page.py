@@ -5,13 +5,21 @@ import re
 from pathlib import Path
 
 PAGE = Path(os.environ["PATTERNS_PAGE"]).read_text()
+FILE = re.compile(r"^```(\w+)\n(?:#|//) ([\w.-]+)\n(.*?)^```", re.M | re.S)
+
+
+def section(heading):
+    return re.search(rf"^###? {re.escape(heading)}\n(.*?)(?=^###? |\Z)", PAGE, re.M | re.S)[1]
+
+
+def first_block(heading, language):
+    return re.search(rf"^```{language}\n(.*?)^```", section(heading), re.M | re.S)[1]
 
 
 def save(*headings):
     """Saves the files under these headings into the current folder. A `diff` changes a file that is already saved."""
     for heading in headings:
-        section = re.search(rf"^###? {re.escape(heading)}\n(.*?)(?=^###? |\Z)", PAGE, re.M | re.S)[1]
-        for language, name, code in re.findall(r"^```(\w+)\n(?:#|//) ([\w.-]+)\n(.*?)^```", section, re.M | re.S):
+        for language, name, code in FILE.findall(section(heading)):
             if language == "diff":
                 for hunk in code.split("\n\n"):
                     change(name, side_of(hunk, " -"), side_of(hunk, " +"))
