@@ -31,7 +31,7 @@ class CountsTest(unittest.TestCase):
 
     def test_a_cancelled_job_counts_nothing(self) -> None:
         path = self.submit("to be")
-        self.assertTrue(self.client.delete(path).json()["cancelled"])
+        self.assertEqual(self.client.delete(path).status_code, 202)
         count(Job(self.queen.sent[0].data))
         self.assertEqual(self.outcome(path), ("cancelled", None))
 

@@ -48,6 +48,6 @@ def status(task_id: str) -> dict[str, Any]:
 
 
 @app.delete("/counts/{task_id}", status_code=202)
-def cancel(task_id: str) -> dict[str, Any]:
-    tasks.cancel(task_id)
-    return status(task_id)
+def cancel(task_id: str) -> None:
+    if not tasks.cancel(task_id):
+        raise HTTPException(404, "there is no such unfinished count")
