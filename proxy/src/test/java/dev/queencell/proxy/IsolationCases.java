@@ -98,6 +98,8 @@ public final class IsolationCases {
       DELETE /api/v1/timers/{queue}/{timerKey}           |  |
       POST   /streams/v1/queries                         |  | {"name":"{queue}","source_queue":"{queue}","config_hash":"other","reset":true}
       POST   /streams/v1/state/get                       |  | {"query_id":"{queryId}","partition_id":"{partitionId}"}
+      POST   /streams/v1/state/partitions                |  | {"query_id":"{queryId}"}
+      POST   /streams/v1/claim                           |  | {"query_id":"{queryId}","partition_ids":["{partitionId}"],"consumer_group":"{group}","lease_seconds":1}
       POST   /streams/v1/cycle                           |  | {"query_id":"{queryId}","partition_id":"{partitionId}","consumer_group":"{group}","state_ops":[{"type":"delete","key":"k"}],"ack":{ack}}
       DELETE /streams/v1/queries/{name}                  |  |
       GET    /api/v1/system/backlogs                     |  |

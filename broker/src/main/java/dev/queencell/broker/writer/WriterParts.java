@@ -101,6 +101,7 @@ import dev.queencell.broker.writer.span.AckByCount;
 import dev.queencell.broker.writer.span.EndedLeases;
 import dev.queencell.broker.writer.span.SpanDelivery;
 import dev.queencell.broker.writer.span.SpanLeases;
+import dev.queencell.broker.writer.span.StreamClaims;
 import dev.queencell.broker.writer.sqs.SqsMoveCommand;
 import dev.queencell.broker.writer.sqs.SqsQueues;
 import dev.queencell.broker.writer.sqs.SqsSendCommand;
@@ -243,6 +244,7 @@ public final class WriterParts {
   private final ModeChanges modes = new ModeChanges(directory, cursors);
   final Acknowledgements acks = new Acknowledgements(directory, cursors, reader, history);
   final AckByCount streamAcks = new AckByCount(directory, spanLeases, history);
+  private final StreamClaims claims = new StreamClaims(directory, spanLeases);
 
   // Pops arrive, park, are matched with ready partitions, and are served. Discovery spans queues.
   final DiscoveryPops discovery = new DiscoveryPops(clock, directory, growth, subscriptions, modes);
@@ -498,7 +500,16 @@ public final class WriterParts {
   private void process(TransactionCommand command) {
     var context =
         new ParticipantContext(
-            commit, directory, tenants, growth, encryption, entries, appends, streamAcks, command);
+            commit,
+            directory,
+            tenants,
+            growth,
+            encryption,
+            entries,
+            appends,
+            streamAcks,
+            claims,
+            command);
     command.process(
         context, entries, capCheck, appends, acks, shares.responses, directory, history);
   }

@@ -181,7 +181,7 @@ class AccessIT extends EdgeFixture {
     "GET, /metrics/prometheus, route_blocked",
     "POST, /internal/api/notify, route_blocked",
     "GET, /api/v1/nonsense, no_such_route",
-    "POST, /streams/v1/claim, no_such_route",
+    "POST, /streams/v1/nonsense, no_such_route",
     "GET, /api/v1/system/maintenance, route_blocked",
     "GET, /api/v1/status, route_blocked",
     "GET, /api/v1/stats/refresh, no_such_route",

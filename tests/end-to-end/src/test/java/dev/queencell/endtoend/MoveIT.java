@@ -486,6 +486,12 @@ class MoveIT {
     tenant.postOk(
         "/streams/v1/cycle",
         address.apply(leased) + ",'state_ops':[{'type':'upsert','key':'b','value':2}]}");
+    var formerId = leased.get("partitionId");
+    var claim =
+        tenant.postOk(
+            "/streams/v1/claim", "{'query_id':%s,'partition_ids':[%s]}".formatted(query, formerId));
+    assertEquals(formerId, claim.at("/partitions/0/partition_id"));
+    assertEquals("p", claim.at("/partitions/0/partition").asString());
     acknowledge(tenant, leased, "completed");
     var state = tenant.postOk("/streams/v1/state/get", address.apply(pop(tenant)) + "}");
     assertEquals(List.of("a", "b"), state.findValuesAsString("key"));

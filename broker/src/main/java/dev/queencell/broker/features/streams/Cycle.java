@@ -23,7 +23,8 @@ import java.util.stream.Stream;
 /**
  * One step (cycle) of a client's stream processor: commits its state changes, its output messages
  * and the acknowledgement of its input atomically. A step that acknowledges input is applied only
- * if the lease is still held, so each message is processed exactly once.
+ * if the lease is still held, so each message is processed exactly once. The same holds for a step
+ * that releases a {@link Claim}.
  */
 final class Cycle implements TransactionParticipant {
   private final CycleBody body;
@@ -74,8 +75,9 @@ final class Cycle implements TransactionParticipant {
   }
 
   @Override
-  public boolean completesLeased() {
-    return body.ack() != null && body.ack().completed() && body.ack().count() > 0;
+  public boolean completesLeased(ParticipantContext context) {
+    var ack = body.ack();
+    return ack != null && ack.completed() && ack.count() > 0 && !context.releasesClaim(ack);
   }
 
   @Override
@@ -127,9 +129,8 @@ final class Cycle implements TransactionParticipant {
     if (queue == null) {
       return "partition not found";
     }
-    var query = context.entry(queryKey);
-    if (query == null || StreamQuery.of(query).configHash() == null) {
-      return "query not found; register it first";
+    if (StreamQuery.ofOpen(context.entry(queryKey)) == null) {
+      return StreamQuery.NOT_FOUND;
     }
     if (body.pushes().stream().map(PushItem::queue).anyMatch(context::isPaused)) {
       return PushOutcome.QUEUE_PAUSED.text();

@@ -118,13 +118,17 @@ record CycleBody(
     var _ = ack.raw("count");
     return new StreamAck(
         address.partitionId(),
-        isGiven(cycle, "consumer_group")
-            ? cycle.text("consumer_group", Limits.NAME_BYTES_MAX)
-            : PopRequest.QUEUE_MODE,
+        group(cycle),
         ack.textOr("", "leaseId", Limits.NAME_BYTES_MAX),
         transactionId(ack),
         AckStatus.of(ack.textOr(null, "status", Limits.NAME_BYTES_MAX)) == AckStatus.COMPLETED,
         cycle.flagOr(true, "release_lease") ? all : (int) ack.clampedOr(1, "count", 0, all));
+  }
+
+  static String group(Fields request) {
+    return isGiven(request, "consumer_group")
+        ? request.text("consumer_group", Limits.NAME_BYTES_MAX)
+        : PopRequest.QUEUE_MODE;
   }
 
   private static Slice json(Fields fields, String name, int bytesMax) {

@@ -3,6 +3,7 @@ package dev.queencell.broker.features.streams;
 import dev.queencell.broker.storage.Entry;
 import dev.queencell.broker.storage.EntryKey;
 import dev.queencell.broker.writer.transaction.ParticipantContext;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
@@ -16,6 +17,8 @@ import java.util.UUID;
  * @param configHash null while the query's state is being removed; it can't commit a step then
  */
 record StreamQuery(String name, String sourceQueue, String sinkQueue, String configHash) {
+  static final String NOT_FOUND = "query not found; register it first";
+
   static UUID idOf(UUID tenant, String name) {
     return UUID.nameUUIDFromBytes((tenant + name).getBytes(StandardCharsets.UTF_8));
   }
@@ -26,6 +29,16 @@ record StreamQuery(String name, String sourceQueue, String sinkQueue, String con
 
   static StreamQuery of(Entry entry) {
     return Json.snakeCase().readValue(entry.attributes(), StreamQuery.class);
+  }
+
+  /** The query of an entry; null without one, or while the query's state is being removed. */
+  static StreamQuery ofOpen(Entry entry) {
+    var query = entry == null ? null : of(entry);
+    return query == null || query.configHash == null ? null : query;
+  }
+
+  static HttpProblem notFound() {
+    return new HttpProblem(404, NOT_FOUND, null);
   }
 
   Entry put(ParticipantContext context, EntryKey key) {

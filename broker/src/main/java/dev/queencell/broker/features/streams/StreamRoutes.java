@@ -28,8 +28,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The HTTP routes of stream processing under {@code /streams/v1}: registering queries (clients'
- * stream processors), reading their state, and committing their steps (cycles) of input, state and
- * output. A cycle that was rolled back gets 200 with {@code success:false}.
+ * stream processors), reading their state, claiming partitions, and committing their steps (cycles)
+ * of input, state and output. A cycle that was rolled back gets 200 with {@code success:false}.
  */
 public final class StreamRoutes implements Feature {
   /** A read of state has no pages: a larger response is refused, never truncated. */
@@ -42,6 +42,7 @@ public final class StreamRoutes implements Feature {
   private final EntryStore store;
   private final Maintenance maintenance;
   private final StreamQueries queries;
+  private final StatePartitions partitions;
   private final LongAdder committed;
   private final LongAdder undone;
 
@@ -50,6 +51,7 @@ public final class StreamRoutes implements Feature {
     this.store = store;
     this.maintenance = maintenance;
     this.queries = new StreamQueries(store);
+    this.partitions = new StatePartitions(calls, store);
     committed = meters.adder("queencell.stream.cycles", "Cycles of streams", "result", "committed");
     undone = meters.adder("queencell.stream.cycles", "Cycles of streams", "result", "undone");
   }
@@ -59,6 +61,9 @@ public final class StreamRoutes implements Feature {
     var posts = routes.wrapped(StreamRoutes::withFailures);
     posts.post("/streams/v1/cycle", request -> cycle(request, fields(request)));
     posts.post("/streams/v1/state/get", request -> state(request, fields(request)));
+    posts.post(
+        "/streams/v1/state/partitions", request -> partitions.page(request, fields(request)));
+    posts.post("/streams/v1/claim", request -> claim(request, fields(request)));
     posts.post("/streams/v1/queries", request -> registerQuery(request, fields(request)));
     routes.delete("/streams/v1/queries/{name}", this::deleteQuery);
     routes.get("/api/v1/resources/streams", this::listQueries);
@@ -94,6 +99,13 @@ public final class StreamRoutes implements Feature {
     boolean applied = store.transactions.transact(address.tenant(), cycle, request.exchange.caps());
     (applied ? committed : undone).increment();
     return cycle.document();
+  }
+
+  private Document claim(ApiRequest request, Fields fields) {
+    var claim = new Claim(request.tenant(), fields);
+    fields.reportUnread(request.exchange.ignored);
+    store.transact(request.tenant(), claim);
+    return claim.document();
   }
 
   private Document state(ApiRequest request, Fields fields) {

@@ -396,7 +396,7 @@ public final class IdlePartitions implements Activity {
 
   private static boolean isLeased(Partition partition, Predicate<Group> by) {
     for (var cursor : partition.cursors()) {
-      if (cursor.leasedCount() > 0 && by.test(cursor.group)) {
+      if (cursor.hasLease() && by.test(cursor.group)) {
         return true;
       }
     }

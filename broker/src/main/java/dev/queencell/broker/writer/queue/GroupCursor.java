@@ -262,6 +262,11 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
 
   public abstract long leasedCount();
 
+  /** Whether a consumer holds a lease here, even one without messages. */
+  public boolean hasLease() {
+    return leasedCount() > 0;
+  }
+
   public boolean isPending(long offset) {
     return offset >= nextWanted();
   }

@@ -32,7 +32,10 @@ import java.util.Map;
  */
 record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRotation) {
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */
-  private static final int FORMAT = 9;
+  private static final int FORMAT = 10;
+
+  /** Written by releases after 0.9, up to 4.0. Same layout, but no lease is a stream claim. */
+  private static final int FORMAT_WITHOUT_CLAIMS = 9;
 
   /** Written by releases 0.7 to 0.9. Same layout, but no message is marked as back from a lease. */
   private static final int FORMAT_WITHOUT_RETURNED = 8;
@@ -117,6 +120,7 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
     var in = new StateInput(state);
     long format = in.number();
     return format == FORMAT
+            || format == FORMAT_WITHOUT_CLAIMS
             || format == FORMAT_WITHOUT_RETURNED
             || format == FORMAT_WITHOUT_ROTATION
         ? new SavedQueue(queueId, in.numbers(), in, format != FORMAT_WITHOUT_ROTATION)

@@ -50,8 +50,15 @@ public record AckByCount(QueueDirectory directory, SpanLeases leases, QueueMinut
         && (cursor.lease.popNumber == 0 || cursor.findLeased(key, -1) >= 0);
   }
 
+  /** Whether the acknowledgement names a claim, and so completes no message. */
+  public boolean releasesClaim(UUID tenant, StreamAck ack) {
+    var cursor = cursorUnderLease(tenant, ack);
+    return cursor != null && cursor.lease.isClaim();
+  }
+
   private SpanCursor cursorUnderLease(UUID tenant, StreamAck ack) {
-    var cursor = directory.find(tenant, ack.partition()).cursor(ack.group());
+    var partition = directory.find(tenant, ack.partition());
+    var cursor = partition == null ? null : partition.cursor(ack.group());
     return cursor instanceof SpanCursor span
             && span.lease != null
             && span.lease.id.equals(AckBatch.leaseId(ack.leaseId()))
@@ -61,6 +68,10 @@ public record AckByCount(QueueDirectory directory, SpanLeases leases, QueueMinut
 
   public StreamAck.Done apply(UUID tenant, StreamAck ack) {
     var cursor = cursorUnderLease(tenant, ack);
+    if (cursor.lease.isClaim()) {
+      cursor.endLease(cursor.lease.id);
+      return new StreamAck.Done(/* count= */ 0, /* leaseReleased= */ true);
+    }
     var leased = cursor.lease.offsetsAbove(cursor.committed());
     int done = ack.completed() ? Math.min(ack.count(), leased.length) : 0;
     boolean whole = ack.completed() && done == leased.length;

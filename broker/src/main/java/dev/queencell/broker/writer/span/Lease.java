@@ -39,7 +39,7 @@ public final class Lease {
   private static final int ENDED_BYTES = 512;
 
   final UUID id;
-  final long end; // The last leased offset.
+  final long end; // The last leased offset; -1 for a claim.
   long deadlineNanos;
   Wakeups.Wakeup<Runnable> wakeup; // Expires the lease; once it has ended, forgets it.
 
@@ -71,6 +71,17 @@ public final class Lease {
     this.id = id;
     this.end = end;
     this.deadlineNanos = deadlineNanos;
+  }
+
+  /** A lease without messages; see {@link StreamClaims}. */
+  static Lease ofClaim(UUID id, long deadlineNanos) {
+    var claim = new Lease(id, /* end= */ -1, deadlineNanos);
+    claim.indexKeys(List.of());
+    return claim;
+  }
+
+  boolean isClaim() {
+    return end < 0;
   }
 
   boolean isLive(long nanoTime) {

@@ -238,6 +238,11 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
+  public boolean hasLease() {
+    return lease != null;
+  }
+
+  @Override
   protected void addDetailRows(Commit rows, boolean mayLog) {
     if (lease != null) {
       lease.unwritten = false;
@@ -260,8 +265,9 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public CursorRow toRow() {
-    var leaseId = lease == null ? null : lease.id;
-    long untilMicros = lease == null ? 0 : leases.microsAt(lease.deadlineNanos);
+    boolean storesLease = lease != null && !lease.isClaim();
+    var leaseId = storesLease ? lease.id : null;
+    long untilMicros = storesLease ? leases.microsAt(lease.deadlineNanos) : 0;
     var state = new SpanState(leaseId, leaseEnd(), untilMicros, attempts, attemptBase, retries);
     return CursorRow.ofSpan(partition.id, group.id, revision(), committed(), state);
   }

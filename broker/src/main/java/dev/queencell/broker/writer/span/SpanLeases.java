@@ -84,6 +84,10 @@ public record SpanLeases(
 
   private void expire(SpanCursor cursor) {
     var lease = cursor.lease;
+    if (lease.isClaim()) {
+      cursor.endLease(lease.id);
+      return;
+    }
     boolean isOneMessage = cursor.group.conflates() || lease.end <= cursor.nextWanted();
     var options = cursor.options();
     var decision = LeaseExpiry.decide(options, isOneMessage, cursor.retries, cursor.unanswered);

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.DeadLetterCommands;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.StreamAck;
+import dev.queencell.broker.engine.StreamClaim;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.rule.DeliveryOptions;
 import dev.queencell.broker.storage.Entry;
@@ -21,6 +22,7 @@ import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.span.AckByCount;
+import dev.queencell.broker.writer.span.StreamClaims;
 import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,6 +46,7 @@ public final class ParticipantContext {
   private final Entries entries;
   private final Appends appends;
   private final AckByCount streamAcks;
+  private final StreamClaims claims;
   private final WriterCommand<?> command;
   private final UUID tenant;
 
@@ -59,6 +62,7 @@ public final class ParticipantContext {
       Entries entries,
       Appends appends,
       AckByCount streamAcks,
+      StreamClaims claims,
       WriterCommand<?> command) {
     this.commit = commit;
     this.directory = directory;
@@ -68,6 +72,7 @@ public final class ParticipantContext {
     this.entries = entries;
     this.appends = appends;
     this.streamAcks = streamAcks;
+    this.claims = claims;
     this.command = command;
     this.tenant = command.tenant;
   }
@@ -170,6 +175,20 @@ public final class ParticipantContext {
 
   public StreamAck.Done acknowledge(StreamAck ack) {
     return streamAcks.apply(tenant, ack);
+  }
+
+  public boolean releasesClaim(StreamAck ack) {
+    return streamAcks.releasesClaim(tenant, ack);
+  }
+
+  /** Why a group can't claim partitions of a queue; null if it can, or the queue is missing. */
+  public String claimRefusal(String queueName, String group) {
+    var queue = queue(queueName);
+    return queue == null ? null : DeliveryOptions.cycleRefusal(queue.optionsOf(group));
+  }
+
+  public List<StreamClaim.Outcome> claim(StreamClaim claim) {
+    return claims.claim(tenant, claim);
   }
 
   /** Whether all deduplication keys are in memory; if not, the transaction waits for a read. */

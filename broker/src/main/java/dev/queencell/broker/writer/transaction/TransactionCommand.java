@@ -178,7 +178,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     }
     if (step == Step.READY) {
       if (needsMargin) {
-        useMargin(appends.quota());
+        useMargin(context, appends.quota());
       }
       participants.forEach(participant -> participant.apply(context));
       var results = new Result[items.length];
@@ -203,7 +203,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       return false;
     }
     if (quota.refuses(tenant, caps)
-        && (hasCompletingParticipant()
+        && (hasCompletingParticipant(context)
             || operations.stream().anyMatch(TransactionCommand::completes))
         && quota.marginAdmits(tenant, caps, bytes)) {
       return true;
@@ -212,8 +212,8 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     return false;
   }
 
-  private boolean hasCompletingParticipant() {
-    return participants.stream().anyMatch(TransactionParticipant::completesLeased);
+  private boolean hasCompletingParticipant(ParticipantContext context) {
+    return participants.stream().anyMatch(participant -> participant.completesLeased(context));
   }
 
   private static boolean completes(Operation operation) {
@@ -221,8 +221,8 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   /** The margin is for workers: a transaction that completes no leased message is refused. */
-  private void useMargin(StorageQuota quota) {
-    if (!hasCompletingParticipant()
+  private void useMargin(ParticipantContext context, StorageQuota quota) {
+    if (!hasCompletingParticipant(context)
         && batches.keySet().stream().noneMatch(AckBatch::completesLeased)) {
       quota.requireRoom(tenant, caps);
     }

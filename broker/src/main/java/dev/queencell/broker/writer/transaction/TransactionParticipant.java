@@ -67,7 +67,7 @@ public interface TransactionParticipant {
   }
 
   /** True promises to complete a leased message or else refuse; it may then use the margin. */
-  default boolean completesLeased() {
+  default boolean completesLeased(ParticipantContext context) {
     return false;
   }
 

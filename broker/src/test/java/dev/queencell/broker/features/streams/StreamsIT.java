@@ -10,10 +10,16 @@ import dev.queencell.broker.StateCase;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Message;
+import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -111,6 +117,110 @@ class StreamsIT extends StateCase {
     assertEquals(0, cell.rows(client, "position('secret' IN value) > 0"));
     assertEquals(List.of("ab", "secret"), Message.texts(wire.pop("out", "batch=9")));
     assertEquals(List.of(), wire.pop("in", ""));
+  }
+
+  private ApiResponse claim(String more) {
+    return client.send(
+        "POST", "/streams/v1/claim", "{'query_id':'%s',%s}".formatted(queryId, more));
+  }
+
+  private JsonNode listing(String more) {
+    return client.postOk(
+        "/streams/v1/state/partitions", "{'query_id':'%s'%s}".formatted(queryId, more));
+  }
+
+  @Test
+  void aClaimRepeatsTheIdsThatWereSentAndTellsTheTimeOfMessages() {
+    step("abc", "'count':3", true);
+    var id = first.partitionId().toUpperCase(Locale.ROOT);
+
+    var claim = claim("'partition_ids':['%s','%s'],'lease_seconds':9999".formatted(id, id)).ok();
+
+    var rows = claim.get("partitions");
+    assertEquals("600", fields(claim, "lease_seconds"));
+    assertEquals(id + " p claimed", fields(rows.get(0), "partition_id", "partition", "status"));
+    assertEquals("busy null", fields(rows.get(1), "status", "lease_expires_at"));
+    var before = Instant.parse(each(state(""), "updated_at"));
+    var release =
+        "'ack':{'transactionId':'','leaseId':%s,'status':'completed','count':0}"
+            .formatted(claim.get("lease_id"));
+    var released = cycle("'state_ops':[%s],%s".formatted(upsert("k", "1"), release));
+    assertEquals("0 true", fields(released.get("ack_result"), "count", "lease_released"));
+    var now = Instant.ofEpochMilli(claim.get("now_ms").asLong());
+    var after = Instant.parse(each(state(""), "updated_at"));
+    assertTrue(!now.isBefore(before) && !now.isAfter(after), before + " " + now + " " + after);
+  }
+
+  @Test
+  void aMalformedClaimOrOneInAnotherModeGets400() {
+    var one = "'%s'".formatted(first.partitionId());
+    wire.pop("in", "consumerGroup=workers&subscriptionMode=all&defaultDelivery=jobs");
+
+    for (var ids : List.of("", "'p'", "7", String.join(",", Collections.nCopies(1_001, one)))) {
+      assertEquals(400, claim("'partition_ids':[%s]".formatted(ids)).status());
+    }
+    assertEquals(
+        400, claim("'consumer_group':'workers','partition_ids':[%s]".formatted(one)).status());
+  }
+
+  @Test
+  void anotherTenantsQueryIsUnknownButItsRoutesAreNot() {
+    var body = "{'query_id':'%s','partition_ids':['%s']}".formatted(queryId, first.partitionId());
+    var other = cell.tenant();
+    assertEquals("404", other.post("/streams/v1/claim", body).refusal());
+    assertEquals("404", other.post("/streams/v1/state/partitions", body).refusal());
+  }
+
+  @Test
+  void theListingHasThePartitionsWithStateOfItsQueryInPages() {
+    var own = queryId;
+    var theirs = "{'name':'other','source_queue':'in','config_hash':'1'}";
+    queryId = fields(client.postOk("/streams/v1/queries", theirs), "query_id");
+    cycle("'state_ops':[%s]".formatted(upsert("k", "1")));
+    queryId = own;
+    assertEquals("[] null", listing("").get("partitions") + " " + fields(listing(""), "next"));
+    var expected = Stream.of("q", "r", "s").map(name -> withState(name, 2)).sorted().toList();
+
+    var page = listing(",'limit':2");
+    var rest = listing(",'limit':1,'after':" + page.get("next"));
+
+    var ids = Stream.of(page, rest).flatMap(one -> one.findValuesAsString("partition_id").stream());
+    assertEquals(expected, ids.sorted().toList());
+    assertEquals("null", fields(rest, "next"));
+    assertEquals("in in", each(page.get("partitions"), "queue"));
+    assertEquals(0, listing(",'untouched_for_ms':3600000").get("partitions").size());
+    Await.until(
+        "the state is old enough",
+        () -> listing(",'untouched_for_ms':1").get("partitions").size() == 3);
+    client.delete("resources/queues/in").ok();
+    assertEquals(0, listing("").get("partitions").size());
+  }
+
+  @Test
+  @Breadth
+  void aPageOfTheListingEndsAfterManyRowsAlsoIfItIsEmpty() {
+    var expected = List.of(withState("q", 50_000), withState("r", 50_000));
+
+    var page = listing("");
+    var rest = listing(",'after':" + page.get("next"));
+
+    assertEquals(1, page.get("partitions").size());
+    assertEquals(1, rest.get("partitions").size());
+    assertTrue(expected.containsAll(rest.findValuesAsString("partition_id")));
+    var empty = listing(",'untouched_for_ms':3600000");
+    assertEquals(0, empty.get("partitions").size());
+    assertEquals(page.get("next"), empty.get("next"));
+  }
+
+  /** Creates a partition with so many keys of state, and returns its id. */
+  private String withState(String partition, int keys) {
+    wire.push("in", partition, "event");
+    first = wire.pop("in", "").getFirst();
+    var upserts = IntStream.range(0, keys).mapToObj(i -> upsert("k" + i, "1"));
+    upserts
+        .gather(Gatherers.windowFixed(10_000))
+        .forEach(some -> cycle("'state_ops':[%s]".formatted(String.join(",", some))));
+    return first.partitionId();
   }
 
   @Test
