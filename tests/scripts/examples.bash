@@ -9,7 +9,7 @@ install_examples() {
   mapfile -t packages < <(cat -- "$ROOT"/examples/{fastapi,django}/requirements.txt)
   EXAMPLE_PYTHON=$(installed with_pip "${PYTHON_LIBRARY_NEEDS[@]}" httpx==0.29.0 sentry-sdk==3.1.0 "${packages[@]}")/bin/python
   mapfile -t packages < <(jq -r '.dependencies + .devDependencies | to_entries[] | "\(.key)@\(.value)"' "$ROOT/examples/express/package.json")
-  EXAMPLE_MODULES=$(installed with_npm "${packages[@]}" @types/node@26.6.13 pg@8.23.1 @sentry/node@11.32.0)/node_modules
+  EXAMPLE_MODULES=$(installed with_npm "${packages[@]}" @types/node@26.6.13 @sentry/node@11.32.0)/node_modules
   export EXAMPLE_PYTHON EXAMPLE_MODULES
 }
 
