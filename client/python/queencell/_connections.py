@@ -3,12 +3,14 @@
 import asyncio
 import io
 import ipaddress
+import math
 import os
 import ssl
 import string
 import urllib.request
 import weakref
 from collections.abc import Callable, Mapping
+from functools import lru_cache
 from typing import NamedTuple
 from urllib.parse import quote
 
@@ -20,6 +22,8 @@ from ._errors import error_of
 from ._pool import Pool, on_stale_connection
 
 CONNECT_SECONDS = 10
+# The limit for connecting ends first, because it shows that the request was not sent.
+CONNECT_LEAD_SECONDS = 0.1
 # aiohttp warns of a larger body unless it can send it in chunks.
 WHOLE_BODY_BYTES_MAX = 1 << 20
 NOT_SENT = (aiohttp.ClientConnectorError, aiohttp.ConnectionTimeoutError, aiohttp.ClientHttpProxyError)
@@ -64,24 +68,23 @@ class Connections:
         on_stale: Callable[[], None] | None,
     ) -> Response:
         """Makes one attempt, in which the cell may be silent for `seconds`. Raises `Unavailable` without a response."""
-        connect_seconds = min(seconds, CONNECT_SECONDS)
         token = on_stale_connection.set(on_stale)
         try:
-            async with asyncio.timeout(connect_seconds + seconds):  # aiohttp has no limit for a stalled upload.
+            # aiohttp has no limit for a stalled upload, and its limit for reads sets a timer for each.
+            async with asyncio.timeout(seconds + CONNECT_LEAD_SECONDS) as limit:
                 response = await self._open().request(
                     method,
-                    # yarl would decode some escapes, such as that of a semicolon in a queue's name.
-                    URL(self._url + quote(path, safe=string.punctuation), encoded=True),
+                    _url_of(self._url, path),
                     data=io.BytesIO(body) if body and len(body) > WHOLE_BODY_BYTES_MAX else body,
                     headers=self._headers,
                     allow_redirects=False,
                     proxy=self._proxy,
                     proxy_headers=self._proxy_headers,
-                    timeout=aiohttp.ClientTimeout(connect=connect_seconds, sock_read=seconds),
+                    timeout=_connect_limit(min(seconds, CONNECT_SECONDS)),
+                    middlewares=() if method == "POST" else (_without_retry,),
                 )
-            async with response:
                 on_headers()
-                return Response(response.status, response.headers, await response.read())
+                return Response(response.status, response.headers, await _read_body(response, limit, seconds))
         except (aiohttp.ClientError, OSError) as cause:
             self.distrust_idle()
             text = f"no response from {self._url}: {type(cause).__name__}: {cause}"
@@ -96,11 +99,34 @@ class Connections:
     def _open(self) -> aiohttp.ClientSession:
         if self._session is None:
             self._pool = Pool(self._tls)
-            self._session = session = aiohttp.ClientSession(connector=self._pool, middlewares=[_without_retry])
+            self._session = session = aiohttp.ClientSession(connector=self._pool, cookie_jar=aiohttp.DummyCookieJar())
             loop = asyncio.get_running_loop()
             self._closer = weakref.finalize(self, loop.call_soon_threadsafe, lambda: loop.create_task(session.close()))
             self._closer.atexit = False  # The application's exit handlers may still send.
         return self._session
+
+
+@lru_cache
+def _url_of(base: str, path: str) -> URL:
+    """yarl would decode some escapes, such as that of a semicolon in a queue's name."""
+    return URL(base + quote(path, safe=string.punctuation), encoded=True)
+
+
+@lru_cache
+def _connect_limit(seconds: float) -> aiohttp.ClientTimeout:
+    return aiohttp.ClientTimeout(connect=seconds, ceil_threshold=math.inf)
+
+
+async def _read_body(response: aiohttp.ClientResponse, limit: asyncio.Timeout, silence_seconds: float) -> bytes:
+    chunks = []
+    try:
+        while not response.content.at_eof():
+            if not (response.content.is_eof() or limit.expired()):
+                limit.reschedule(asyncio.get_running_loop().time() + silence_seconds)
+            chunks.append(await response.content.readany())
+    finally:
+        response.release()  # Closes a connection with unread data.
+    return b"".join(chunks)
 
 
 async def _without_retry(request: aiohttp.ClientRequest, send: aiohttp.ClientHandlerType) -> aiohttp.ClientResponse:

@@ -76,10 +76,10 @@ class Send:
             if partition in errors and result["status"] != "duplicate":
                 errors[partition].temporary = False  # A retry would store the failed message out of order.
         self.waiting.extendleft(entry for entry in reversed(entries) if not entry.receipt)
-        if any(entry.receipt for entry in entries):
-            self.start_deadline()
         if not self.waiting:
             self.end(None)
+        elif any(entry.receipt for entry in entries):
+            self.start_deadline()
         for error in errors.values():
             self.end_unless_retried(error)
         return {queue: error for (queue, _), error in errors.items()}
@@ -222,7 +222,7 @@ class PushQueue:
     def _restart_deadlines(self, stuck: set[str]) -> None:
         """A send that only waits for its turn does not time out. One that waits for a `stuck` queue does."""
         for send in self._sends:
-            if not send.is_strict and stuck.isdisjoint(send.queues):
+            if send.waiting and not send.is_strict and stuck.isdisjoint(send.queues):
                 send.start_deadline()
 
     async def _hedged(self, batch: Batch) -> tuple[Batch, list[dict[str, Any]]]:

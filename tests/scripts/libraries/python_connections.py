@@ -219,6 +219,13 @@ began.wait()
         tenant.push("finished")
         self.assertEqual(run(program, tenant), "finished\n")
 
+    def test_a_response_whose_body_stalls_ends_its_call(self):
+        relay = Relay()
+        relay.before_body = lambda _: threading.Event().wait()
+        with Queen(relay.url, TENANT.key, retry_seconds=1) as queen, self.assertRaises(Unavailable) as raised:
+            queen.get_timer("jobs", "none")
+        self.assertTrue(raised.exception.in_doubt)
+
     def test_a_closed_client_opens_again(self):
         gateway = Gateway()
         queen = Queen(gateway.url, TENANT.key)
