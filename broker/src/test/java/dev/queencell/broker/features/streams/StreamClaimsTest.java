@@ -24,10 +24,10 @@ import org.junit.jupiter.api.Test;
 class StreamClaimsTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
 
-  /** Under these options, one expiry that counts makes a dead letter. */
+  /** Under these options, an expiry that counted would use up the only retry. */
   private final SimulatedStream stream =
       new SimulatedStream(simulation, UUID.randomUUID(), QueueCaps.NONE)
-          .register("'retryLimit':0,'retryLimitCounts':'deliveries'");
+          .register("'retryLimit':1,'retryLimitCounts':'deliveries'");
 
   private final UUID partition = withOpenWindow("p");
 
@@ -82,6 +82,8 @@ class StreamClaimsTest {
     var next = pop();
     assertEquals(List.of("2"), next.stream().map(one -> one.payload().text()).toList());
     assertEquals(1, next.getFirst().deliveries());
+    simulation.passBeyond(LEASE_SECONDS);
+    assertEquals(List.of(2), pop().stream().map(Received::deliveries).toList());
   }
 
   @Test
