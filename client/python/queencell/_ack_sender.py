@@ -11,7 +11,7 @@ from . import _io_loop
 from ._acks import Ack
 from ._errors import QueenError
 from ._messages import encode
-from ._rules import Pop, Rules
+from ._rules import ACK_DELAY_MS, Pop, Rules
 from ._transport import Backoff, Transport, log
 
 POP_BODY_BYTES_MAX = 60_000
@@ -135,7 +135,7 @@ class AckSender:
         self._linger, self._is_lingering = None, False
         if self._waiting:  # Another thread may just have added them, and relied on that timer.
             self._is_lingering = True
-            self._start_linger(self._rules.ack_delay_ms(False, True, True))
+            self._start_linger(ACK_DELAY_MS)
 
     def _send_waiting(self) -> None:
         if request := self._take(math.inf):

@@ -20,6 +20,8 @@ HELD_BYTES_MAX = 4 << 20
 # The cell holds a request's body for as long as the request waits.
 LONG_POLL_BODY_BYTES_MAX = 2048
 PAUSE_MS_MAX = 4000
+# No response renews the pause during a long poll, so it may be out of date.
+POLLING_ACK_PAUSE_MS_MAX = 1000
 
 # The mean time of a job follows the recent ones, and a single very slow job is soon forgotten.
 SAMPLE_MS_MAX = 1000
@@ -162,11 +164,13 @@ class Rules:
     def ack_delay_ms(self, keeps_order: bool, ends_lane: bool, is_poll_waiting: bool) -> float:
         """How long an acknowledgement waits for a pop to carry it, and for others to share its request."""
         if self.pause_ms:
-            return ACK_DELAY_MS + min(2 * self.pause_ms, self._lease_ms / 4)
+            most_ms = POLLING_ACK_PAUSE_MS_MAX if is_poll_waiting else math.inf
+            return ACK_DELAY_MS + min(2 * self.pause_ms, self._lease_ms / 4, most_ms)
         if not (is_poll_waiting and ends_lane):
-            return ACK_DELAY_MS + self._round_trips_ms
-        # The long poll may be waiting for the next jobs of this partition.
-        return 0 if keeps_order and (self._run_jobs > 1 or not self._was_full) else ACK_DELAY_MS
+            return ACK_DELAY_MS + (0 if self._is_stopped else self._round_trips_ms)
+        # The long poll may be waiting for this job's partition, or for its place under a queue's limit.
+        is_limited = self._last and not self._last.allows_prefetch
+        return 0 if is_limited or (keeps_order and (self._run_jobs > 1 or not self._was_full)) else ACK_DELAY_MS
 
     def pace(self, shortfall_ms: float, completing: int) -> None:
         """Near the rate limit, a pause leaves requests to producers, and lets jobs gather for a full pop.
@@ -202,7 +206,8 @@ class Rules:
 
     def _should_pop_ahead(self, load: Load, limit: int) -> bool:
         room = limit - load.held
-        if not (self._was_full and self._last and room >= max(1, load.held)):
+        has_backlog = self._was_full and self._window > 1  # One full pop may just be a quiet queue's only job.
+        if not (has_backlog and self._last and room >= max(1, load.held)):
             return False
         is_worth_a_request = room > 1 or self._busy_ms >= WORK_AHEAD_MS * self._handlers * self._ended
         # Unless runs wait here, the running ones may be all that the queue has.

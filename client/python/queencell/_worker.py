@@ -132,6 +132,7 @@ class Worker:
 
     async def _pop(self, pop: Pop) -> None:
         has_no_jobs = self._has_no_jobs()  # Asked first: a job that ends now leaves an acknowledgement.
+        self._acks.is_poll_waiting = pop.idle > 0  # Set first: an acknowledgement may just miss this pop.
         acks = self._acks.take_for_pop(pop)
         may_be_last = self._until_empty and has_no_jobs and not acks
         if may_be_last:

@@ -17,6 +17,8 @@ const HELD_BYTES_MAX = 4 << 20;
 // The cell holds a request's body for as long as the request waits.
 const LONG_POLL_BODY_BYTES_MAX = 2048;
 const PAUSE_MS_MAX = 4000;
+// No response renews the pause during a long poll, so it may be out of date.
+const POLLING_ACK_PAUSE_MS_MAX = 1000;
 
 // The mean time of a job follows the recent ones, and a single very slow job is soon forgotten.
 const SAMPLE_MS_MAX = 1000;
@@ -193,10 +195,16 @@ class Rules {
    * @param {boolean} isPollWaiting
    */
   ackDelayMs(keepsOrder, endsLane, isPollWaiting) {
-    if (this.pauseMs > 0) return ACK_DELAY_MS + Math.min(2 * this.pauseMs, this.#leaseMs / 4);
-    if (!(isPollWaiting && endsLane)) return ACK_DELAY_MS + this.#roundTripsMs;
-    // The long poll may be waiting for the next jobs of this partition.
-    return keepsOrder && (this.#runJobs > 1 || !this.#wasFull) ? 0 : ACK_DELAY_MS;
+    if (this.pauseMs > 0) {
+      const mostMs = isPollWaiting ? POLLING_ACK_PAUSE_MS_MAX : Infinity;
+      return ACK_DELAY_MS + Math.min(2 * this.pauseMs, this.#leaseMs / 4, mostMs);
+    }
+    if (!(isPollWaiting && endsLane)) {
+      return ACK_DELAY_MS + (this.#isStopped ? 0 : this.#roundTripsMs);
+    }
+    // The long poll may be waiting for this job's partition, or for its place under a queue's limit.
+    const isLimited = this.#last?.allowsPrefetch === false;
+    return isLimited || (keepsOrder && (this.#runJobs > 1 || !this.#wasFull)) ? 0 : ACK_DELAY_MS;
   }
 
   /**
@@ -255,7 +263,9 @@ class Rules {
    */
   #shouldPopAhead({ buffered, held }, limit) {
     const room = limit - held;
-    if (!(this.#wasFull && this.#last && room >= Math.max(1, held))) return false;
+    // One full pop may just be a quiet queue's only job.
+    const hasBacklog = this.#wasFull && this.#window > 1;
+    if (!(hasBacklog && this.#last && room >= Math.max(1, held))) return false;
     const isWorthARequest =
       room > 1 || this.#busyMs >= WORK_AHEAD_MS * this.#handlers * this.#ended;
     // Unless runs wait here, the running ones may be all that the queue has.

@@ -28,15 +28,18 @@ final class JobScheduler {
 
     /** Whether the lane's next job may begin; {@link #next} has counted the first one. */
     boolean mayBegin() {
-      if (begun++ == 0) {
-        return true;
+      if (begun > 0) {
+        try (var _ = lock.acquire()) {
+          if (lane.mayWait && !rules.runGoesOn(begun, (System.nanoTime() - sinceNanos) / 1e6)) {
+            return false;
+          }
+          endJob();
+          followingJobs--;
+          signalPop();
+        }
       }
-      try (var _ = lock.acquire()) {
-        endJob();
-        followingJobs--;
-        signalPop();
-        return !lane.mayWait || rules.runGoesOn(begun - 1, (jobSinceNanos - sinceNanos) / 1e6);
-      }
+      begun++;
+      return true;
     }
 
     private void endJob() {

@@ -26,6 +26,9 @@ final class Rules {
   private static final long HELD_BYTES_MAX = 4 << 20;
   private static final int PAUSE_MS_MAX = 4_000;
 
+  /** No response renews the pause during a long poll, so it may be out of date. */
+  private static final int POLLING_ACK_PAUSE_MS_MAX = 1_000;
+
   // The mean time of a job follows the recent ones, and a single very slow job is soon forgotten.
   private static final int SAMPLE_MS_MAX = 1_000;
   private static final int HISTORY_MS = 2_000;
@@ -115,9 +118,11 @@ final class Rules {
 
   private boolean shouldPopAhead(Load load, int limit) {
     int room = limit - load.held;
+    // One full pop may just be a quiet queue's only job.
+    boolean hasBacklog = wasFull && window > 1;
     boolean isWorthARequest = room > 1 || busyMs >= ended * WORK_AHEAD_MS * handlers;
     // Unless runs wait here, the running ones may be all that the queue has.
-    return wasFull
+    return hasBacklog
         && room >= Math.max(1, load.held)
         && isWorthARequest
         && (load.buffered > 0 || last.hasUnordered);
@@ -203,12 +208,14 @@ final class Rules {
   /** How long an ack waits for a pop to carry it, and for others to share its request. */
   synchronized double ackDelayMs(boolean keepsOrder, boolean endsLane, boolean isPollWaiting) {
     if (pauseMs > 0) {
-      return ACK_DELAY_MS + Math.min(2 * pauseMs, leaseMs / 4.0);
+      double ms = Math.min(2 * pauseMs, leaseMs / 4.0);
+      return ACK_DELAY_MS + (isPollWaiting ? Math.min(ms, POLLING_ACK_PAUSE_MS_MAX) : ms);
     } else if (!(isPollWaiting && endsLane)) {
-      return ACK_DELAY_MS + roundTripsMs;
+      return ACK_DELAY_MS + (isStopped ? 0 : roundTripsMs);
     }
-    // The long poll may be waiting for the next jobs of this partition.
-    return keepsOrder && (runJobs > 1 || !wasFull) ? 0 : ACK_DELAY_MS;
+    // The long poll may be waiting for this job's partition, or its place under a queue's limit.
+    boolean isLimited = last != null && !last.allowsPrefetch;
+    return isLimited || (keepsOrder && (runJobs > 1 || !wasFull)) ? 0 : ACK_DELAY_MS;
   }
 
   /**
