@@ -93,7 +93,10 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     press("Start the replay");
     sees("Replay done: 3 of 3");
     sees("6 dead letters, 2 causes");
+    theQuestionsUnderAGroupFilterNameTheGroup();
+  }
 
+  private void theQuestionsUnderAGroupFilterNameTheGroup() {
     cluster.ack("audit", cluster.pop("mails", "audit"), "dlq", "no archive");
     open(ADMIN, "dead-letters?queue=mails&group=workers");
     press("Replay 4");

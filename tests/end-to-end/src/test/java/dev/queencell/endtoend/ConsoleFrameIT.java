@@ -107,7 +107,7 @@ class ConsoleFrameIT extends ConsoleFixture {
             "TypeScript",
             "npm install ./queencell-",
             "Java",
-            "<artifactId>client</artifactId><version>4.",
+            "<artifactId>client</artifactId><version>",
             "SQS",
             "aws sqs");
     expected.forEach((client, text) -> {

@@ -85,6 +85,7 @@ class ConsoleSettingsIT extends ConsoleFixture {
   void aSaveThatRaisesTwoQuestionsAsksEachOnce() {
     cluster.push("orders", "eu", 1);
     cluster.get(ConsoleCluster.popPath("orders", "mailer") + "&defaultDelivery=jobs");
+    cluster.push("orders", "eu", "waiting");
     var oldEnough = Instant.now().plusSeconds(2);
     open(ADMIN, SETTINGS);
     field(MODE).selectOption("shared");
