@@ -79,6 +79,7 @@ def tracked(job: Job[Any]) -> Iterator[Task]:
     except Postpone:
         raise
     except BaseException as error:  # a time limit cancels an async handler, which is no Exception
-        if job.last_attempt or isinstance(error, PermanentFailure):
+        is_requeued = job.stopping.is_set() and job.lease_lost.is_set()  # by the stop timeout
+        if not is_requeued and (job.last_attempt or isinstance(error, PermanentFailure)):
             update(task.id, "status = 'failed', error = ?", repr(error))
         raise

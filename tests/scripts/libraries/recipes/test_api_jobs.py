@@ -15,7 +15,7 @@ from datetime import UTC, datetime, timedelta
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import page
-from queencell import Queen
+from queencell import Job, Queen
 
 from cell import PATIENCE_SECONDS, Tenant, eventually
 
@@ -187,6 +187,22 @@ class Page(unittest.TestCase):
         run("node", "--test", "books.test.ts", QUEEN_URL="")
         options = "--noEmit --strict --skipLibCheck --allowImportingTsExtensions --module nodenext --types node"
         run(os.environ["TSC"], *options.split(), "books.test.ts")
+
+    def test_a_last_attempt_that_a_stop_timeout_requeues_has_not_failed(self):
+        job = Job({"id": tasks.create()}, last_attempt=True)
+        job.stopping.set()
+        job.lease_lost.set()
+        with self.assertRaises(TimeoutError), tasks.tracked(job) as task:
+            task.needs("first")
+        program = f"""
+            import {{makeJob}} from 'queencell';
+            import {{tracked}} from './tasks.ts';
+            const signal = AbortSignal.abort();
+            const job = makeJob({{id: '{task.id}'}}, {{lastAttempt: true, signal, stopping: signal}});
+            await tracked(job, task => task.needs('first')).then(() => process.exit(1), () => {{}});"""
+        self.assertEqual(tasks.read(task.id)["status"], "running")
+        run("node", "-e", program)
+        self.assertEqual(tasks.read(task.id)["status"], "running")
 
     def test_an_applications_key_declares_a_known_limit(self):
         for command, language, start in (
