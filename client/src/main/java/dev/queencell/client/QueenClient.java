@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import dev.queencell.client.internal.http.Requests;
+import dev.queencell.client.internal.http.Reuse;
 import dev.queencell.client.internal.json.Json;
 import dev.queencell.client.internal.work.ConsumerRequests;
 import dev.queencell.client.internal.work.Drain;
@@ -55,7 +56,8 @@ public final class QueenClient implements Sender, JobStates {
     context = new ClientContext(requests, instrumentation, codecs);
     sender = new ClientSender(context);
     consumer = new ConsumerRequests(requests);
-    handlers = new Handlers(context, new Completions(context));
+    var ofCompletions = new ClientContext(requests.reusing(Reuse.FRESH), instrumentation, codecs);
+    handlers = new Handlers(context, new Completions(ofCompletions));
   }
 
   /**
