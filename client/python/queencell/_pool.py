@@ -22,7 +22,7 @@ on_stale_connection: ContextVar[Callable[[], None] | None] = ContextVar("on_stal
 
 
 class Pool(aiohttp.TCPConnector):
-    """A client need not be closed. At exit, aiohttp would warn, and after a fork close the parent's sockets."""
+    """aiohttp's pool, which gives a stale connection only to a request that accepts one."""
 
     def __init__(self, tls: SSLContext) -> None:
         super().__init__(
@@ -36,7 +36,7 @@ class Pool(aiohttp.TCPConnector):
         self._distrusted_at = -math.inf
 
     def __del__(self, _warnings: object = None) -> None:
-        pass
+        """A client need not be closed. At exit, aiohttp would warn, and after a fork close the parent's sockets."""
 
     @property
     def closed(self) -> bool:

@@ -56,7 +56,7 @@ final class PlainSends {
   private final String insertSql;
   private volatile boolean isClosed;
 
-  /** Takes the table's schema, since a wrapper of the application's pool may be what chooses it. */
+  /** The private pool bypasses wrappers that set the search path, so the SQL names the schema. */
   PlainSends(OutboxTable table, String schema, TransactionTracker transactions) {
     this.table = table;
     this.transactions = transactions;

@@ -22,7 +22,7 @@ import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 final class PrivatePool {
   private static final int CONNECTIONS_MAX = 4;
 
-  /** A send's 5 s suffice to find that all connections are dead, and to open another. */
+  /** Validating four dead connections must leave time to open one within a send's 5 s. */
   private static final long VALIDATION_MS = 1_000;
 
   /** Lets the server's timeout come first, which keeps the connection. */
