@@ -47,14 +47,24 @@ class DeclareTest {
 
   /** The options that a refusal names; empty when the declaration is accepted. */
   private List<String> declare(Declarer declarer, String name, String options) {
-    var json = ("{" + options + "}").replace('\'', '"').getBytes(StandardCharsets.UTF_8);
-    var settings = new QueueSettings(name, null, null, Json.readObject(json), false);
-    return switch (simulation
-        .engine()
-        .declare(queue.tenant(), settings, declarer, QueueCaps.NONE)) {
+    return switch (declared(declarer, name, options)) {
       case Declared.Accepted _ -> List.of();
       case Declared.Refused(var differing, _) -> differing;
     };
+  }
+
+  private Declared declared(Declarer declarer, String name, String options) {
+    var json = ("{" + options + "}").replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+    var settings = new QueueSettings(name, null, null, Json.readObject(json), false);
+    return simulation.engine().declare(queue.tenant(), settings, declarer, QueueCaps.NONE);
+  }
+
+  @Test
+  void aPartnerLearnsThatOnlyAnAdminCanChangeASpanGroup() {
+    queue.ack(queue.pop(1), AckStatus.COMPLETED);
+    assertEquals(
+        new Declared.Refused(List.of("delivery"), /* changesSpanGroup= */ true),
+        declared(Declarer.PARTNER, "shop.orders", "'delivery':'jobs'"));
   }
 
   @Test

@@ -110,7 +110,7 @@ public record QueueAdmin(
     }
     return popped == null || popped.groups.isEmpty()
         ? setOnce(tenant, sent, Declarer.PARTNER)
-        : new Declared.Refused(differing, /* changesSpanGroup= */ false);
+        : new Declared.Refused(differing, changesSpanGroup(popped, after));
   }
 
   /** The modes of a queue's groups; before the first pop, those that a pop may ask for. */
@@ -140,7 +140,7 @@ public record QueueAdmin(
     if (queue != null && after.declaresDelivery() && !mayChangeMode(queue, after)) {
       return new Declared.Refused(
           differing.isEmpty() ? List.of("delivery") : differing,
-          after.delivery() != SPAN && hasSpanGroup(queue));
+          changesSpanGroup(queue, after));
     }
     boolean mayConfigure =
         queue == null
@@ -159,6 +159,10 @@ public record QueueAdmin(
       return !before.declaresDelivery() || before.delivery() == after.delivery();
     }
     return DeclareRules.isModeOpen(before) && !hasSpanGroup(queue);
+  }
+
+  private static boolean changesSpanGroup(Queue queue, QueueOptions after) {
+    return after.declaresDelivery() && after.delivery() != SPAN && hasSpanGroup(queue);
   }
 
   private static boolean hasSpanGroup(Queue queue) {

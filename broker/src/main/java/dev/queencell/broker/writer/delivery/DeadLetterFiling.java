@@ -136,9 +136,8 @@ public record DeadLetterFiling(
   /** Files a message whose lease has expired too often; {@link LeaseExpiry} explains the counts. */
   public void fileExpired(
       GroupCursor cursor, Segment segment, long offset, int retries, int unanswered) {
-    if (cursor
-        .options()
-        .countsDeliveries()) { // Every expiry counts, and this one is not in retries.
+    if (cursor.options().countsDeliveries()) {
+      // Every expiry counts, and this one is not in retries.
       file(cursor, segment, offset, LAST_LEASE_EXPIRED, retries + 1);
     } else {
       var cause = "%d leases in a row expired without an acknowledgement".formatted(unanswered + 1);

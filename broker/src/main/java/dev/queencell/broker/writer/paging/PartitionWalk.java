@@ -47,8 +47,9 @@ public final class PartitionWalk {
   /** Bounds the estimated work of the turns that run together, and so share commits. */
   private static final int WEIGHT_MAX = 1_024;
 
-  private static final int TURNS_MAX =
-      32; // At a time; each weighs at least its share of WEIGHT_MAX.
+  /** The turns that run together; each weighs at least its share of {@link #WEIGHT_MAX}. */
+  private static final int TURNS_MAX = 32;
+
   private static final long RETRY_MICROS = 100_000;
 
   public interface Turn {
