@@ -28,7 +28,7 @@ class DocumentedHeadersIT extends EdgeFixture {
       Pattern.compile(
           "(?<!/)(?i:x-queen-[a-z-]+)|RateLimit(-[A-Z][a-z]+)?\\b|(?<=`)[A-Z][A-Za-z]+(-[A-Z][a-z]+)+(?=[`:])");
 
-  private static final Set<String> OF_REQUESTS = Set.of("content-encoding");
+  private static final Set<String> OF_REQUESTS = Set.of("content-encoding", "x-queen-account");
 
   @RegisterExtension static final SharedService<JavaProcess> BROKER = EdgeBench.SHARED_BROKER;
 
