@@ -11,13 +11,13 @@ import java.util.stream.Stream;
  * The developers' pages as plain text for programs, such as coding assistants: an index in the
  * format of {@code llms.txt}, and all pages joined as one.
  *
- * <p>The tutorial's section "Pages" is the only list of the pages. It gives their order, and the
- * words that describe each.
+ * <p>The tutorial lists the pages, in its numbered path and its table of reference pages. That
+ * gives their order, and the words that describe each.
  */
 final class Manual {
   private static final String FOLDER = "/console/docs/";
   private static final String TUTORIAL = "README.md";
-  private static final String LIST_HEADING = "\n## Pages\n";
+  private static final Pattern LISTING = Pattern.compile("^(\\d\\.|\\|) ");
 
   /** A link to a page or picture of the same folder; the group is its file. */
   private static final Pattern LINK = Pattern.compile("]\\(([\\w-]+\\.(?:md|svg))");
@@ -67,9 +67,7 @@ final class Manual {
   }
 
   private static List<Page> pages() {
-    var tutorial = read(TUTORIAL);
-    var listed =
-        tutorial.substring(tutorial.indexOf(LIST_HEADING)).lines().flatMap(Manual::pagesIn);
+    var listed = read(TUTORIAL).lines().filter(LISTING.asPredicate()).flatMap(Manual::pagesIn);
     return Stream.concat(Stream.of(new Page(TUTORIAL, "start here")), listed).toList();
   }
 
