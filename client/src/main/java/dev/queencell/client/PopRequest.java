@@ -48,9 +48,9 @@ public final class PopRequest {
     return new PopRequest(query.withSize(Math.max(1, messages), query.partitions()));
   }
 
-  /** At most this many partitions. */
+  /** At most this many partitions; 0 for any number. */
   public PopRequest partitions(int count) {
-    return new PopRequest(query.withSize(query.batch(), Math.max(1, count)));
+    return new PopRequest(query.withSize(query.batch(), count > 0 ? count : -1));
   }
 
   /** Waits up to this long for a message; the HTTP timeout grows with it. */

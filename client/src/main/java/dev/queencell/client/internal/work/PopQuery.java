@@ -8,6 +8,7 @@ import dev.queencell.client.internal.json.PopResponse;
  *
  * @param fixedTarget the path, and the parameters that a worker neither reads nor changes
  * @param queue empty for a pop by namespace or task
+ * @param partitions negative for any number
  */
 public record PopQuery(
     String fixedTarget,
@@ -59,7 +60,7 @@ public record PopQuery(
 
   public String target() {
     var target = batch > 0 ? appended(fixedTarget, "batch", batch) : fixedTarget;
-    target = partitions > 0 ? appended(target, "partitions", partitions) : target;
+    target = partitions != 0 ? appended(target, "partitions", Math.max(0, partitions)) : target;
     return waitMs > 0 ? appended(target, "wait=true&timeout", waitMs) : target;
   }
 
