@@ -62,7 +62,7 @@ final class Poller {
 
   private void pace() {
     long shortfallMs = worker.settings.requests().pace().shortfallMs();
-    worker.rules.pace(shortfallMs, shortfallMs == 0 ? 0 : completing());
+    worker.rules.pace((double) shortfallMs, shortfallMs == 0 ? 0 : completing());
     if (shortfallMs > 0) {
       worker.pause((long) worker.rules.pauseMs());
     }
