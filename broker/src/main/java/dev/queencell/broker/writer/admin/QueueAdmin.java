@@ -139,8 +139,7 @@ public record QueueAdmin(
             : differingLabels(queue.namespace(), queue.task(), sent));
     if (queue != null && after.declaresDelivery() && !mayChangeMode(queue, after)) {
       return new Declared.Refused(
-          differing.isEmpty() ? List.of("delivery") : differing,
-          changesSpanGroup(queue, after));
+          differing.isEmpty() ? List.of("delivery") : differing, changesSpanGroup(queue, after));
     }
     boolean mayConfigure =
         queue == null
